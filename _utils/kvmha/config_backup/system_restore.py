@@ -46,6 +46,9 @@ from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
 from kvmha.vms.domain.desired_disks import FILLED, STARTED, Written
+from kvmha.vms.domain.needs import needs
+from kvmha.vms.domain.system_guard import require_accepted
+from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.system_lock import holder
 from kvmha.vms.tasks.record import is_blocking
@@ -167,7 +170,9 @@ def _file(runner: Runner, here: NodeConfig, name: str, text: str) -> Plan:
     if kind == "sbd":
         _refuse_other_sbd(here.spec, text)
     if kind == "domain":
-        return _domain(here.spec, name, text, changes)
+        if todo := _domain(here.spec, name, text, changes):
+            _refuse_worse_xml(runner, text, current)
+        return todo
     return Plan(changes)
 
 
@@ -179,6 +184,15 @@ def _domain(spec: ClusterSpec, name: str, text: str, changes: tuple[Change, ...]
         return Plan(notes=(f"{name} differs, and is not restored: {why}",))
     _refuse_lost_disks(text)
     return Plan(changes, notes=(f"{name} takes effect when the VM next starts",))
+
+
+def _refuse_worse_xml(runner: Runner, text: str, current: str | None) -> None:
+    try:
+        old = domain.parse(current or "")
+    except KvmhaError:  # any XML is better than a lost or damaged one
+        return
+    hint = "restore a later backup, or choose other objects with only="
+    require_accepted(Libvirt(runner), domain.parse(text), old, hint)
 
 
 def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:
@@ -226,8 +240,9 @@ def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
 
 
 def _refuse_lost_disks(text: str) -> None:
-    paths = domain.disk_files(domain.parse(text)).values()
-    if lost := [path for path in paths if path and not Path(path).exists()]:
+    root = domain.parse(text)
+    paths, needed = domain.disk_files(root).values(), needs(root).things["disks"]
+    if lost := [path for path in paths if path in needed and not Path(path).exists()]:
         hint = "backups do not include disk contents; choose other objects with only="
         raise Refused(f"the VM could not start without {', '.join(lost)}", hint=hint)
 

@@ -80,3 +80,22 @@ def test_a_host_that_cannot_tag_is_named(tagged, card, host, reason, monkeypatch
     found = "".join(vlans.problems(None, spec, spec.vms, "ha-host1"))
     assert reason in found and bool(found) == bool(reason)
     assert not list(vlans.problems(None, spec, spec.vms, "ha-host2"))
+
+
+MAC = "52:54:00:00:00:01"
+TAGS = "<vlan trunk='yes'><tag id='10'/><tag id='20'/></vlan>"
+
+
+@pytest.mark.parametrize(
+    "devices",
+    [
+        {"interfaces": [{"mac": MAC, "vlan": {"trunk": "yes", "tags": [{"id": 10}, {"id": 20}]}}]},
+        {"interfaces": [{"mac": MAC, "raw": [TAGS]}]},
+        {"raw": [f"<interface type='network'><source network='lan'/>{TAGS}</interface>"]},
+        {"raw": [f"<interface type='direct'><source dev='eth0' mode='bridge'/>{TAGS}</interface>"]},
+    ],
+)
+def test_a_trunk_is_checked_in_each_form(tagged, devices, monkeypatch):
+    monkeypatch.setattr(vlans, "_libvirt_version", lambda _: "10.0.0")
+    spec = tagged({}, interfaces=[{"bridge": "br0", "mac": MAC}], domain={"devices": devices})
+    assert "cannot use VLAN 10, 20" in "".join(vlans.problems(None, spec, spec.vms, "ha-host1"))

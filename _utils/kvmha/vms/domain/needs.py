@@ -19,9 +19,10 @@ _X86 = ("x86_64", "i686")
 _OVS = "virtualport/@type='openvswitch'"
 # The running domain also names the bridge or device that its network has chosen on this host.
 _CARD = "devices/interface[not(source/@network)]"
+_DISK = "devices/disk[not(source/@startupPolicy='optional')]"  # libvirt starts without the others
 # What a domain names, by kind.
 _NAMED = {
-    "disks": "devices/disk//source/@file | devices/disk//source/@dev",
+    "disks": f"{_DISK}//source/@file | {_DISK}//source/@dev",
     "files": "devices/emulator/text() | os/*[self::loader or self::kernel or self::initrd]/text()"
     " | devices/filesystem/source/@dir | devices/*/rom/@file | devices/tpm/backend/device/@path"
     " | devices/*[@type='dev']/source/@path | devices/input/source/@evdev",
@@ -29,7 +30,7 @@ _NAMED = {
     "switches": f"{_CARD}[{_OVS}]/source/@bridge",
     "interfaces": f"{_CARD}[@type='direct']/source/@dev",
     "networks": "devices/interface/source/@network",
-    "pools": "devices/disk/source/@pool",
+    "pools": f"{_DISK}/source/@pool",
     "filters": "devices/interface/filterref/@filter",
     "secrets": "devices//secret/@uuid | devices//secret/@usage | devices//encryption/@secret",
     "addresses": "devices/graphics/@listen | devices/graphics/listen[@type='address']/@address",
@@ -197,9 +198,9 @@ def _size(element: Any, attribute: str = "") -> int:
 
 
 def _number(text: str) -> int:
-    """Return a decimal or hexadecimal number; 0 for anything else, which libvirt refuses."""
+    """Return a number as libvirt reads it, in C's notation; 0 for one that it refuses."""
     try:
-        return int(text, 16 if text.lower().startswith("0x") else 10)
+        return int(text, 16 if text.lower().startswith("0x") else 8 if text[:1] == "0" else 10)
     except ValueError:
         return 0
 

@@ -29,6 +29,7 @@ from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.domain import desired_hardware, system_live, system_offers, system_vlans
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import live as domain_live
+from kvmha.vms.domain import system_guard as guard
 from kvmha.vms.domain.identity import identified
 from kvmha.vms.format_image import Image
 from kvmha.vms.install.system import install
@@ -192,6 +193,11 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
     """Return the plan, what it was made from, and what is to be done to the running domain."""
     observed = _observe(runner, minion, cluster, vm)
     plan = domain.plan(cluster, vm, observed)
+    if plan and observed.mounted and (text := domain.desired_xml(cluster, vm, observed)):
+        old = domain.stored_root(cluster, vm, observed)
+        new = guard.before_packages(domain_format.parse(text), old)
+        plan = replace(plan, advice=(*plan.advice, *guard.check_usb_ids(new, old)))
+        _require_startable(runner, minion, cluster, vm, new, old=old)
     here = (plan or live) and observed.xml is not None and _runs_here(runner, vm)
     if not here or observed.xml is None:
         if live and observed.xml is not None:
@@ -204,6 +210,21 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
         return changes.added_to(plan, vm.name), observed, changes.steps
     notes = [f"applied by a deployment, or with live=True: {c.text()}" for c in changes.changes]
     return replace(plan, pending=(vm.name,) if changes.rest else ()).noted(*notes), observed, ()
+
+
+def _require_startable(
+    runner: Runner,
+    minion: Minion,
+    cluster: ClusterSpec,
+    vm: Vm,
+    new: domain_format.Element,
+    *,
+    old: domain_format.Element | None,
+) -> None:
+    system_vlans.require(runner, cluster, vm, minion.name, new)
+    if cluster.name_of_minion(minion.name) in vm.avoid:
+        new, old = guard.for_any_qemu(new), None if old is None else guard.for_any_qemu(old)
+    guard.require_accepted(Libvirt(runner), new, old)
 
 
 def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> domain.Observed:
@@ -267,11 +288,13 @@ def _write_vm(
     """Write all files of ``vm``; return advice on its new hardware."""
     chooses = domain.chooses_hardware(cluster, vm, observed)
     offers = system_offers.gather(runner, cluster, vm, minion.name) if chooses else {}
+    text = domain.desired_xml(cluster, vm, observed, offers) or observed.xml or ""
+    stored = domain.stored_root(cluster, vm, observed)
+    if text != observed.xml:
+        _require_startable(runner, minion, cluster, vm, domain_format.parse(text), old=stored)
     files.make_folder(cluster.folder_of(vm))
     for path in observed.leftovers:
         files.remove(path)
-    text = domain.desired_xml(cluster, vm, observed, offers) or observed.xml or ""
-    stored = domain.stored_root(cluster, vm, observed)
     _fill_disks(runner, minion, cluster, identified(cluster, vm, stored), observed, xml=text)
     if text != observed.xml or observed.is_open:
         files.write(domain.xml_path(cluster, vm), text, mode=0o600)

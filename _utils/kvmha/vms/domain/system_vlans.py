@@ -12,49 +12,80 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
+from kvmha.core.memo import once
 from kvmha.core.runner import Runner
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.domain.desired import build
+from kvmha.vms.domain.format import Element
 from kvmha.vms.libvirt.schema_networks import BRIDGE
 from kvmha.vms.schema import Vm
 
 NET = Path("/sys/class/net")
 _TAGS_SINCE = 11  # the first libvirt that tags on a Linux bridge
+_TAGGED = "devices/interface[vlan/tag/@id][not(virtualport/@type='openvswitch')]"
+_MAY_TAG = (BRIDGE, "hostdev", "network")  # the last is one that the pillar does not describe
 
 
 def problems(runner: Runner, spec: ClusterSpec, vms: Iterable[Vm], minion: str) -> Iterator[str]:
     """Yield why a card of ``vms`` would not be in its VLAN here; unknown without libvirt."""
-    node = spec.name_of_minion(minion)
-    tagged = [(vm, *card) for vm in vms if node not in vm.avoid for card in _tagged(spec, vm)]
-    version = _libvirt_version(runner) if tagged else ""
-    for vm, bridge, vlan in tagged:
-        cannot = f"{vm.name} cannot use VLAN {vlan} on {bridge}"
-        if version and int(version.partition(".")[0]) < _TAGS_SINCE:
-            yield (
-                f"{cannot}: a Linux bridge needs libvirt {_TAGS_SINCE}.0, and this is {version} "
-                f"(hint: remove vlan, and connect to a bridge on a VLAN device such as "
-                f"eth0.{vlan}; for an Open vSwitch bridge, set openvswitch: true)"
-            )
-        elif (NET / bridge / "bridge").is_dir() and not _filters(bridge):
-            yield (
-                f"{cannot}: the bridge does not filter VLANs, so it would ignore the tag (hint: "
-                "enable VLAN filtering in the host's network configuration, and allow the VLAN on "
-                "the bridge's uplink)"
-            )
+    roots = ((vm, build(spec, vm)) for vm in vms if _may_have_tags(vm))
+    return _problems(runner, spec, roots, minion)
 
 
-def require(runner: Runner, spec: ClusterSpec, vm: Vm, minion: str) -> None:
-    """Raise Refused if ``vm`` has one of these ``problems``."""
-    if found := list(problems(runner, spec, [vm], minion)):
+def require(
+    runner: Runner, spec: ClusterSpec, vm: Vm, minion: str, root: Element | None = None
+) -> None:
+    """Raise Refused if ``vm`` has one of these ``problems``, by the pillar or its XML ``root``."""
+    root = build(spec, vm) if root is None else root
+    if found := list(_problems(runner, spec, [(vm, root)], minion)):
         raise Refused("\n".join(found))
 
 
-def _tagged(spec: ClusterSpec, vm: Vm) -> Iterator[tuple[str, int]]:
-    """Yield bridge and VLAN of the cards of ``vm`` that are tagged by a Linux bridge."""
-    bridges = {item.name: item.bridge for item in spec.libvirt.networks if item.type == BRIDGE}
-    for card in vm.interfaces:
-        bridge = card.bridge or bridges.get(card.network)
-        if card.vlan and bridge and not card.openvswitch:
-            yield bridge, card.vlan
+def _may_have_tags(vm: Vm) -> bool:
+    """Tell whether it is worth building the XML of ``vm``."""
+    devices = vm.domain.devices if vm.domain else None
+    cards = devices.interfaces if devices else ()
+    raw = (text for part in (vm.domain, devices, *cards) if part for text in part.raw)
+    has_key = any(card.vlan for card in vm.interfaces) or any(card.vlan for card in cards)
+    return has_key or any("<vlan" in text for text in raw)
+
+
+def _problems(
+    runner: Runner, spec: ClusterSpec, roots: Iterable[tuple[Vm, Element]], minion: str
+) -> Iterator[str]:
+    node = spec.name_of_minion(minion)
+    cards = [(vm, it) for vm, root in roots if node not in vm.avoid for it in root.xpath(_TAGGED)]
+    version = once("libvirt's version", lambda: _libvirt_version(runner)) if cards else ""
+    for vm, card in cards:
+        tags = card.xpath("vlan/tag/@id")
+        cannot, device = f"{vm.name} cannot use VLAN {', '.join(tags)}", f"eth0.{tags[0]}"
+        kind, bridge, mode = _connection(spec, card)
+        if kind not in _MAY_TAG and mode != "passthrough":
+            yield (
+                f"{cannot}: a connection of type {kind} cannot tag frames (hint: remove vlan, and "
+                f"connect to a VLAN device such as {device})"
+            )
+        elif bridge and version and int(version.partition(".")[0]) < _TAGS_SINCE:
+            yield (
+                f"{cannot} on {bridge}: a Linux bridge needs libvirt {_TAGS_SINCE}.0, and this is "
+                f"{version} (hint: remove vlan, and connect to a bridge on a VLAN device such as "
+                f"{device}; for an Open vSwitch bridge, set openvswitch: true)"
+            )
+        elif bridge and (NET / bridge / "bridge").is_dir() and not _filters(bridge):
+            yield (
+                f"{cannot} on {bridge}: the bridge does not filter VLANs, so it would ignore the "
+                "tag (hint: enable VLAN filtering in the host's network configuration, and allow "
+                "the VLAN on the bridge's uplink)"
+            )
+
+
+def _connection(spec: ClusterSpec, card: Element) -> tuple[str, str, str]:
+    """Return type, bridge and mode of ``card``, or of its network if the pillar has that."""
+    for network in spec.libvirt.networks:
+        if network.name == card.xpath("string(source/@network)"):
+            return network.type, network.bridge if network.type == BRIDGE else "", network.mode
+    bridge, mode = (card.xpath(f"string(source/@{name})") for name in ("bridge", "mode"))
+    return card.get("type", BRIDGE), bridge, mode
 
 
 def _filters(bridge: str) -> bool:

@@ -9,15 +9,17 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from tempfile import TemporaryDirectory
 from typing import Any, TypeVar
 
+from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
 from kvmha.vms.domain.format import NAMESPACE
 from kvmha.vms.libvirt import format_virsh
 from kvmha.vms.libvirt.system_binding import Binding
-from kvmha.vms.libvirt.system_virsh import Virsh
+from kvmha.vms.libvirt.system_virsh import HINT, Virsh, last_error
 
 SYSTEM = "qemu:///system"
 PROOF = "proof@"  # begins the name of the domain that boots a backup, and of no VM
@@ -43,6 +45,7 @@ _NO_WAIT = 1 << 29
 _LIVE = 1
 _INACTIVE = {"domain": 2, "network": 1, "pool": 1}
 _ELEMENT = 2  # VIR_DOMAIN_METADATA_ELEMENT
+_CONVERT, _ARGV = "domxml-to-native", "qemu-argv"
 _STDIN, _MARK = "/dev/stdin", "==next=="
 
 T = TypeVar("T")
@@ -175,6 +178,48 @@ class Libvirt:
         """Return the XML of a volume."""
         xml = _on("pool", pool, lambda it: str(it.storageVolLookupByName(name).XMLDesc(0)))
         return self._ask(("vol-dumpxml", "--pool", pool, name), xml, str)
+
+    def cpu_models(self, arch: str) -> list[str]:
+        """Return the CPU models that libvirt has a name for."""
+        return self._ask(("cpu-models", arch), lambda it: it.getCPUModelNames(arch), str.split)
+
+    def conversion_errors(self, xmls: Sequence[str]) -> list[str]:
+        """Return the error of ``domxml-to-native`` for each domain, with one program.
+
+        Only a timeout is raised. The conversion has side effects: use ``system_dry_run``.
+        """
+        try:
+            if isinstance(self._does, Virsh) and len(xmls) > 1:
+                return self._convert_all(xmls)
+        except OSError:  # no room for the files
+            pass
+        except CommandFailed as error:
+            if error.returncode is None:
+                raise
+        return [self._convert(xml) for xml in xmls]
+
+    def _convert(self, xml: str) -> str:
+        try:
+            self._ask(
+                (_CONVERT, _ARGV, _STDIN), lambda it: it.domainXMLToNative(_ARGV, xml), str, xml
+            )
+        except CommandFailed as error:
+            if error.returncode is None:
+                raise
+            return last_error(error.output)
+        return ""
+
+    def _convert_all(self, xmls: Sequence[str]) -> list[str]:
+        with TemporaryDirectory() as folder:
+            commands = []
+            for number, xml in enumerate(xmls):
+                with files.opened(path := f"{folder}/{number}", "create") as stream:
+                    stream.write(xml.encode())
+                commands.append(f"{_CONVERT} {_ARGV} {shlex.quote(path)}; echo --err {_MARK}")
+            argv = ["virsh", "--quiet", "--connect", self._uri, "; ".join(commands)]
+            printed = self._runner.run(argv, ok=None, timeout=60, hint=HINT).stderr
+        *errors, rest = map(last_error, printed.split(f"error: {_MARK}"))
+        return errors + [rest] * (len(xmls) - len(errors))  # virsh ends if it cannot connect
 
     # -- definitions -----------------------------------------------------------------------------
 

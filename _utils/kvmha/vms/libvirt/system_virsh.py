@@ -33,10 +33,13 @@ class Virsh:
         except CommandFailed as error:
             if error.returncode in (None, 127):
                 raise
-            # The last of its lines is libvirt's own; those before say what virsh was at.
-            lines = [line.removeprefix("error: ") for line in error.output.splitlines()]
-            message = next((line for line in reversed(lines) if line.strip()), error.output)
-            raise failed(self._uri, arguments, message) from None
+            raise failed(self._uri, arguments, last_error(error.output)) from None
+
+
+def last_error(printed: str) -> str:
+    """Return libvirt's own line of an error; those before it say what virsh was doing."""
+    lines = (line.removeprefix("error: ").strip() for line in reversed(printed.splitlines()))
+    return next(filter(None, lines), "")
 
 
 def failed(uri: str, arguments: tuple[str, ...], message: str) -> CommandFailed:

@@ -1,0 +1,68 @@
+"""Asking libvirt whether it accepts a domain XML, without any effect on the host. See ADR 91.
+
+``domxml-to-native`` validates a domain as a start does. It then looks up the host's devices, and
+creates a tap device for each interface. A disk in a pool that does not exist ends it in between, so
+the complaint about that pool means that libvirt has accepted the rest.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Mapping
+
+from lxml.builder import E
+
+from kvmha.core.xml_text import text_of
+from kvmha.vms.domain.format import Element
+from kvmha.vms.libvirt.system_client import Libvirt
+
+_NOWHERE = "6b766d68-6100-4000-8000-000000000000"  # valid for a pool, a network and a secret
+# libvirt may look these up before it comes to our disk.
+_LOOKED_UP = (
+    "devices/disk//source/@pool | devices/disk//secret/@uuid | devices/disk//secret/@usage"
+    " | devices/graphics/listen/@network"
+)
+
+
+def refusal(libvirt: Libvirt, root: Element) -> str:
+    """Return why libvirt refuses the domain ``root``, whose disks and devices need not exist.
+
+    The result is empty if libvirt accepts it, or is not running. Raises CommandFailed if it hangs.
+    """
+    return refusals(libvirt, {"": root}).get("", "")
+
+
+def refusals(libvirt: Libvirt, roots: Mapping[str, Element]) -> dict[str, str]:
+    """Return the reason for each of ``roots`` that libvirt refuses, with at most two programs.
+
+    An error counts if it comes twice, and not for an empty domain. Any other is the daemon's.
+    """
+    errors = libvirt.conversion_errors([_question(root) for root in roots.values()])
+    doubts = {name: it for name, it in zip(roots, errors, strict=True) if it and _NOWHERE not in it}
+    pairs = [_question(root) for name in doubts for root in (_empty(roots[name]), roots[name])]
+    errors = libvirt.conversion_errors(pairs)
+    return {
+        name: again
+        for name, of_empty, again in zip(doubts, errors[::2], errors[1::2], strict=True)
+        if again == doubts[name] and again != of_empty
+    }
+
+
+def _question(root: Element) -> str:
+    root = copy.deepcopy(root)
+    for name in root.xpath(_LOOKED_UP):
+        name.getparent().set(name.attrname, _NOWHERE)
+    for card in root.xpath("devices/interface[@type='hostdev']"):  # libvirtd 9 would crash
+        kept = card.xpath("mac | boot | address | alias")
+        card.getparent().replace(card, E.interface(*kept, E.model(type="virtio"), type="ethernet"))
+    if root.find("devices") is None:
+        root.append(E.devices())
+    source, target = E.source(pool=_NOWHERE, volume="none"), E.target(dev="vdzzz", bus="virtio")
+    root.find("devices").append(E.disk(source, target, type="volume"))
+    return text_of(root)
+
+
+def _empty(root: Element) -> Element:
+    """Return the smallest domain for the hypervisor of ``root``."""
+    system = E.type("hvm", *({"arch": arch} for arch in root.xpath("os/type/@arch")))
+    return E.domain(E.name("empty"), E.memory("65536"), E.os(system), type=root.get("type", "kvm"))
