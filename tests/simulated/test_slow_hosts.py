@@ -182,8 +182,10 @@ def test_on_a_busy_day_the_first_answer_does_not_end_the_wait(site_with):
 
 @pytest.mark.parametrize("lag", [12, NEVER])
 def test_a_status_hears_a_slow_member_and_soon_gives_up_a_dead_minion(site_with, lag):
-    outcome, seconds = timed(site_with(), "status", {SPARE: lag})
+    outcome, seconds = timed(site_with(), "status drift=False", {SPARE: lag})
     assert outcome.answer["snapshot"]["nodes"][0]["answered"] is (lag != NEVER) and seconds <= 15
+    # The full status has a second question, for those that have answered the first.
+    assert timed(site_with(), "status", {SPARE: lag})[1] <= (16 if lag == NEVER else 26)
 
 
 @pytest.mark.parametrize(

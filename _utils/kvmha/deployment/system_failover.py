@@ -15,6 +15,7 @@ from kvmha.jobs.system_health import earlier, latest, validate
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, is_permitted, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.migration.system_master_starts import failing_failovers
 from kvmha.observing.facts import failover_result
 from kvmha.observing.facts.aspects import Aspect, Failovers
 from kvmha.observing.facts.snapshot import Snapshot
@@ -60,6 +61,8 @@ def _work(job: Job, allow: AllowanceLike) -> Work:
     refuse([f"{node} is in maintenance" for node in job.snapshot.out_of_service])
     victims = job.hosts([failover_result.vm_to_prove(job.cluster)])
     refuse(texts(sickness.harmed(job.cluster, job.snapshot, victims)))
+    hit = [vm for vm, hosts in job.snapshot.places.items() if {*hosts} & {*victims}]
+    refuse(texts(failing_failovers(job.nodes, job.cluster, job.snapshot, hit)))
 
     def act() -> Plan:
         refuse(validate(job.master, job.pillar))  # one more node less may be one too many

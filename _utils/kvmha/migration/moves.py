@@ -11,6 +11,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.printable import some
 from kvmha.core.printable import table as aligned
+from kvmha.core.unknown import Unknown
 from kvmha.core.values import canonical
 from kvmha.jobs.run_record import Move
 from kvmha.migration import shortages
@@ -84,6 +85,23 @@ def check_moves(
         judge.taken[move.target].update(fit.needs.huge_pages)
         problems += [Problem(f"{move.vm} on {move.target}", reason) for reason in reasons]
     return problems
+
+
+def failing_starts(
+    spec: ClusterSpec,
+    offers: Offers,
+    targets: Mapping[str, Collection[str]],
+    parked: Collection[str] = (),
+) -> dict[str, dict[str, str]]:
+    """Return VM -> node -> obstacle, for the VMs known to start on none of their ``targets``."""
+    complete = {node: it for node, it in known(offers).items() if {*targets} <= {*it.starts}}
+    judge = _Judge(spec, complete, parked)
+    rows = {
+        vm.name: {node: judge.known_obstacle(vm, node) for node in targets[vm.name]}
+        for vm in spec.vms
+        if vm.name in targets
+    }
+    return {name: row for name, row in rows.items() if all(row.values())}
 
 
 def matrix(spec: ClusterSpec, offers: Offers) -> Matrix:
@@ -171,6 +189,16 @@ class _Judge:
         reasons += self.unreachable([other for other in self.offers if other not in vm.avoid], node)
         return list(dict.fromkeys(reasons))
 
+    def known_obstacle(self, vm: Vm, node: str) -> str:
+        """Return the first reason of ``start``; nothing if ``node`` could not tell."""
+        if node not in self.offers:
+            return ""
+        fit = self.offers[node].starts[vm.name].fit
+        lacks_cpus = fit.needs.cpu.mode and isinstance(
+            self.offers[node].cpu_for(fit.needs), Unknown
+        )
+        return "" if fit.unknown is not None or lacks_cpus else next(self.start(vm, node), "")
+
     def start(self, vm: Vm, node: str) -> Iterator[str]:
         """Yield why ``vm`` could not start on ``node`` with the XML in its folder."""
         starts = [offer.starts[vm.name] for offer in self.offers.values()]
@@ -187,6 +215,8 @@ class _Judge:
             is_anywhere = any(other.fit.has(kind, name) for other in starts)
             if is_made or is_anywhere or kind not in shortages.MADE_LATER:
                 yield text
+        if start.refusal and all(fit.found.get("machines", {}).values()):  # else said above
+            yield shortages.refused(start.refusal)
         yield from shortages.cpu_at_start(fit, self.offers[node], self.offers.values())
         if not _runs(vm.name, self.offers[node]):
             yield from shortages.huge_pages(fit.needs, self.offers[node], self.taken[node])

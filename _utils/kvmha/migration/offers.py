@@ -26,6 +26,7 @@ class Question:
     needs: Mapping[str, Needs] = field(default_factory=dict)
     probes_storage: bool = False
     may_be_bare: bool = False
+    compares_disks: bool = False  # of those ``vms`` that it runs, with their XML files
 
 
 @dataclass(frozen=True)
@@ -68,6 +69,7 @@ class Start:
     fit: Fit
     xml_fault: str = ""
     firmware: tuple[str, ...] = ()  # that libvirt has to choose
+    refusal: str = ""  # libvirt's reason against the XML file
 
 
 @dataclass(frozen=True)
@@ -106,6 +108,7 @@ class Offer:
     user_ids: Mapping[str, int] = field(default_factory=dict)  # of qemu and swtpm
     restarting: tuple[str, ...] = ()  # see ``ClusterSpec.restarting_vms``
     is_bare: bool = False
+    other_disks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # ``compares_disks``
 
     def answers(self, question: Question) -> bool:
         """Return True if this has each VM of ``question``."""

@@ -23,7 +23,8 @@ _START = "or set start_resources in params"
 _AVOID = "add this node to the VM's avoid"
 _LACKS = {
     "hypervisors": "libvirt cannot run domains of type {} (hint: run virt-host-validate qemu)",
-    "machines": "QEMU has no machine type {} (hint: install the same QEMU on all nodes)",
+    "machines": "QEMU has no machine type {} (hint: install the same QEMU on all nodes; or set the "
+    "VM's machine to a newer type from virsh capabilities, deploy, and restart the VM)",
     "disks": "disk {} is missing (hint: check the mount or the LUN mapping)",
     "files": "{} is missing (hint: install or copy it as on the other nodes)",
     "folders": f"the folder {{}} is missing (hint: {_COPY})",
@@ -36,7 +37,7 @@ _LACKS = {
     "secrets": f"libvirt has no secret {{}} (hint: {_COPY}; see: virsh secret-list)",
     "addresses": "the screen listens on {}, which this host lacks (hint: listen on 127.0.0.1)",
     "devices": f"the host has no {{}} (hint: {_AVOID})",
-    "usb": f"the USB device {{}} is missing (hint: {_AVOID})",
+    "usb": f"the USB device {{}} is missing (hint: write its IDs with 0x, or {_AVOID})",
     "programs": "{} is not installed (hint: install it as on the other nodes)",
     "firmware": "libvirt finds no firmware for {} (hint: install OVMF as on the other nodes)",
 }
@@ -59,6 +60,11 @@ def missing(fit: Fit, without: Collection[str] = ()) -> Iterator[tuple[str, str,
                 yield kind, name, text.format(name)
     if fit.unknown is not None:
         yield "", "", f"cannot check the host: {fit.unknown.reason}"
+
+
+def refused(reason: str) -> str:
+    """Return the sentence for libvirt's refusal of a VM's XML."""
+    return f"libvirt refuses the XML: {reason} (hint: correct the VM in the pillar, and deploy)"
 
 
 def memory(needs: Needs, node: str, offer: Offer) -> Iterator[str]:

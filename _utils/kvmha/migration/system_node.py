@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import pwd
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
@@ -11,10 +12,11 @@ from pathlib import Path
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.host import system as host_system
 from kvmha.host import system_services as services
+from kvmha.migration import shortages
 from kvmha.migration.offers import (
     ABSENT,
     Offer,
@@ -28,16 +30,20 @@ from kvmha.storage import system_answers as storage
 from kvmha.vms.adopt.desired import may_be_at
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain.disk_differences import differences
+from kvmha.vms.domain.merge import owned
 from kvmha.vms.domain.needs import Needs, needs
 from kvmha.vms.firmware.system import swtpm_id
 from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt.desired import QEMU_CONF, RUNNING
 from kvmha.vms.libvirt.desired_migration import Identity
+from kvmha.vms.libvirt.system_dry_run import refusal, refusals
 from kvmha.vms.libvirt.system_migration import peers
 from kvmha.vms.libvirt.system_migration_default import on_this_host
 from kvmha.vms.libvirt.system_openssh import Ssh
 from kvmha.vms.schema import Vm
+from kvmha.vms.system_lock import holder
 
 _SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
 _PROGRAMS = ("/usr/bin/qemu", "/usr/libexec/qemu", "/usr/lib/", "/usr/local/bin/qemu")
@@ -73,6 +79,25 @@ def start_libvirt(here: NodeContext) -> None:
     services.started(here.runner, daemons.sockets(here.runner, here.cluster, here.minion.grains))
 
 
+def check_start(here: NodeContext, root: domain_format.Element, *, stops: bool) -> list[str]:
+    """Return a note if the domain ``root``, whose files a job brings back, would not start here.
+
+    Raises Refused instead if the job ``stops`` the running VM. A stopped VM still gets its data.
+    """
+    host, name = Host(here.runner, here.uri), root.findtext("name")
+    if not host.uuid():
+        return []
+    later = (*shortages.ON_STORAGE, *shortages.STARTED_BY_AGENT)
+    lacks = (text for kind, _, text in shortages.missing(host.fit(needs(root)), later) if kind)
+    if not (reason := refusal(host.libvirt, root) or next(lacks, "")):
+        return []
+    text = f"{name} would not start afterwards on {here.node}: {reason}"
+    if stops:
+        stop = f"salt-run kvmha.stop_vm {name} confirm={name}"
+        raise Refused(text, hint=f"to get its data back anyway, first run: {stop}")
+    return [f"{text}; correct that and deploy before you start it"]
+
+
 def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question) -> Offer:
     vms = [vm for vm in spec.vms if vm.name in question.vms]
     if question.probes_storage:
@@ -88,10 +113,18 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
     host.prefetch([("capabilities",), LIST, *cpus])
     domains = running(host, question.live)
     kinds |= {it.fit.needs.virttype for it in domains.values()}
+    stored = {name: root for name, (root, why) in read.items() if not why}
+    refused = refusals(host.libvirt, stored) if host.uuid() else {}
     return replace(
         free,
+        other_disks=dict(_other_disks(host, spec, vms)) if question.compares_disks else {},
         starts={
-            name: Start(host.fit(own[name], once_running=name in question.live), why, _chosen(root))
+            name: Start(
+                host.fit(own[name], once_running=name in question.live),
+                why,
+                _chosen(root),
+                refused.get(name, ""),
+            )
             for name, (root, why) in read.items()
         },
         running=domains,
@@ -104,6 +137,34 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
         uuid=host.uuid(),
         restarting=tuple(sorted(on_this_host(replace(spec, vms=tuple(vms))).restarting_vms)),
         user_ids=_ids(host, spec),
+    )
+
+
+def _other_disks(
+    host: Host, spec: ClusterSpec, vms: list[Vm]
+) -> Iterator[tuple[str, tuple[str, ...]]]:
+    """Yield the VMs that write to a disk here which they would not have after a failover."""
+    active = {name for name, it in host.libvirt.domains().items() if it.active}
+    own, texts = [vm for vm in vms if vm.name in active], {}
+    with suppress(CommandFailed):  # one has just stopped
+        texts = host.libvirt.xmls([vm.name for vm in own])
+    for vm in own:
+        if vm.name in texts and not _lost_disks(spec, vm, texts[vm.name]):
+            continue
+        # A job changes the domain and its file in two steps, and may have ended just now.
+        with suppress(CommandFailed):
+            is_busy = holder(spec.folder_of(vm))
+            if not is_busy and (lost := _lost_disks(spec, vm, host.libvirt.xml(vm.name))):
+                yield vm.name, lost
+
+
+def _lost_disks(spec: ClusterSpec, vm: Vm, xml: str) -> tuple[str, ...]:
+    """A disk that the pillar has added or removed is only a pending restart."""
+    live, (stored, fault) = domain_format.parse(xml), _read(spec, vm)
+    return tuple(
+        it.text()
+        for it in ([] if fault else differences(live, stored, os.path.realpath))
+        if it.running and (it.stored or f"disk[{it.target}]" not in owned(live))
     )
 
 

@@ -82,7 +82,7 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
             text = f"no cluster services restart; correct this, then: {restarts.COMMAND}"
             return Plan(notes=(text, *reasons))
         for node in turns:
-            if reasons := _failing_migrations(job, node):  # a later stage may be their cure
+            if reasons := _failing_moves(job, node):  # a later stage may be their cure
                 text = f"no cluster services restart, because VMs could not leave {node}"
                 return Plan(notes=(f"{text}; correct this, then: {restarts.COMMAND}", *reasons))
     if not cluster.fencing.diskless or len(plan.changes) < sum(map(bool, nodes.values())):
@@ -143,19 +143,20 @@ def _harmed(job: Job, nodes: Collection[str]) -> list[str]:
     return texts(sickness.harmed(job.cluster, job.snapshot, nodes, later=True))
 
 
-def _failing_migrations(job: Job, node: str) -> list[str]:
-    """Return why a VM with ``migrate`` would not leave ``node`` live when Pacemaker stops there."""
+def _failing_moves(job: Job, node: str) -> list[str]:
+    """Return why a VM would not arrive elsewhere when Pacemaker stops on ``node``."""
     snapshot = job.snapshot
-    vms = {vm.name: vm for vm in job.cluster.vms if vm.migrate and node in snapshot.hosts(vm.name)}
+    vms = {vm.name: vm for vm in job.cluster.vms if node in snapshot.hosts(vm.name)}
     if not vms:
         return []
     try:
         standby = job.ask(job.leader(), plan_standby, [node], "maintenance")
-        planned = [move for move in moves(standby, snapshot) if move.is_live and move.vm in vms]
+        planned = [move for move in moves(standby, snapshot) if move.vm in vms]
     except KvmhaError:  # a VM that has no other host prevents a standby, but not a restart
         planned = [
             Move(name, snapshot.resource_of(name), node, other.name, is_live=True)
             for name, vm in vms.items()
+            if vm.migrate
             for other in job.cluster.nodes
             if other.name not in (node, *vm.avoid) and not snapshot.is_parked(other.name)
         ]

@@ -8,10 +8,14 @@ from typing import Any
 
 from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
+from kvmha.core.errors import texts
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, preview, run
+from kvmha.migration.offers import Question
+from kvmha.migration.system_master_starts import failing_restarts
+from kvmha.migration.system_node import offer
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_restart.system_node import longest, plan_restart, restart
 from kvmha.salt_adapter.system_salt_master import Master
@@ -36,6 +40,7 @@ def apply(
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_work, vms=vms, to=to, force=force), f"the restart of {', '.join(vms)}"
     focus = Focus(tuple(vms)).asking(plan_restart, vms[0], to, force)
+    focus = focus.asking(offer, Question(tuple(sorted(vms))))
     return run(
         master,
         title,
@@ -52,7 +57,11 @@ def apply(
 
 def _work(job: Job, vms: Sequence[str], to: str, force: bool) -> Work:
     steps = [_step(job, vm, to, force) for vm in vms]
-    stopping = dict.fromkeys([*vms, *preview(steps).interrupted])
+    todo = preview(steps)
+    if {*todo.interrupted} - {*vms}:
+        job.look(job.needs)  # the first look has not waited for their hosts
+    refuse(texts(failing_restarts(job, todo, todo.interrupted)))
+    stopping = dict.fromkeys([*vms, *todo.interrupted])
     return Work(
         steps,
         confirm=",".join(stopping),

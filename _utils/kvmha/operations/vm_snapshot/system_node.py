@@ -12,6 +12,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.host import system as host
 from kvmha.jobs import system_vm_power as power
+from kvmha.migration.system_node import check_start
 from kvmha.spec.rule_helpers import known
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_freeze as freezes
@@ -98,15 +99,17 @@ def plan_revert(here: NodeContext, vm: str, name: str) -> Plan:
     """Return what ``revert`` does."""
     machine, unfinished = _looked_at(here, vm)
     catalogue, loss = machine.catalogue(), Disruption.DATA_LOSS
-    saved, notes = catalogue.find(name), []
+    saved, notes, root = catalogue.find(name), [], None
     if not (saved and unfinished):
-        _, below = checks.before_revert(machine, name)
+        root, below = checks.before_revert(machine, name)
         newer = overlays.disks(machine.stored()).keys() - {
             overlays.base_of(layer.path) for _, layer in below
         }
         notes = [f"{path} keeps its data; the next deployment adds it again" for path in newer]
     assert saved is not None
     stop = power.plan_stop(here, (vm,), force=True)
+    if root is not None:
+        notes += check_start(here, root, stops=bool(stop.disruption))
     text = f"revert to {name}, taken {values.utc(saved.time)}"
     text += ", and start it" if snapshots.will_start(machine) else ""
     later = [

@@ -19,6 +19,7 @@ from kvmha.disks import system_io as disk_io
 from kvmha.host import system_room as room
 from kvmha.jobs import system_vm_power as vm_power
 from kvmha.jobs.system_runner import command_line
+from kvmha.migration.system_node import check_start
 from kvmha.storage.lvm import system as lvm
 from kvmha.vm_backup.restore import system_stop as stop
 from kvmha.vm_backup.restore.domain import entry_note, with_new_generation
@@ -60,7 +61,9 @@ def preview(here: NodeContext, request: Request) -> Preview:
     """Return what ``restore`` would do. It reads the manifests, and not yet the disks."""
     work = survey(here, request)
     notes = refuse_busy(str(work.folder))
-    todo = _plan(work, stop.plan(here, work))
+    stopping = stop.plan(here, work)
+    todo, stops = _plan(work, stopping), bool(stopping and stopping.disruption)
+    todo = todo.noted(*check_start(here, domain.parse(work.xml), stops=stops))
     return Preview(work.backup.name, todo.noted(*notes), work.entry)
 
 

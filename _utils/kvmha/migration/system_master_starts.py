@@ -1,0 +1,97 @@
+"""Would a running VM start again, after a restart or a failover? Only known obstacles count."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+
+from kvmha.core.errors import Problem
+from kvmha.core.plan import Plan
+from kvmha.core.unknown import Unknown
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.migration import system_node
+from kvmha.migration.moves import failing_starts
+from kvmha.migration.offers import Offers, Question, known
+from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.spec.cluster import ClusterSpec
+
+_OTHER_DISKS = "before a restart, see docs/how-to/domains.md#if-a-vm-runs-on-other-disks"
+
+
+def failing_restarts(
+    job: Job, todo: Plan, vms: Collection[str], *, brings_storage: bool = False
+) -> list[Problem]:
+    """Return why one of ``vms`` would not start where ``todo`` puts it, or else where it runs.
+
+    A job that ``brings_storage`` may itself mount or activate the disks.
+    """
+    targets = {}
+    for vm in (vm.name for vm in job.cluster.vms if vm.name in vms):
+        hosts = job.snapshot.active_on(f"vm-{vm}")
+        before, after = todo.placement.get(f"vm-{vm}", (hosts, hosts))
+        if before and after:
+            targets[vm] = after
+    names = {node for after in targets.values() for node in after}
+    question = Question(tuple(sorted(targets)))
+    offers = job.answered(system_node.offer, question)
+    if rest := _responsive(job.snapshot, names - offers.keys()):
+        offers |= job.nodes.try_each(rest, system_node.offer, question)
+    failing = failing_starts(job.cluster, offers, targets, names if brings_storage else ())
+    return [
+        Problem(vm, f"would not start again {_text(reasons)}", code="RESTART_REFUSED")
+        for vm, reasons in failing.items()
+    ]
+
+
+def failing_failovers(
+    nodes: Nodes, spec: ClusterSpec, snapshot: Snapshot, vms: Collection[str]
+) -> list[Problem]:
+    """Return those of ``vms`` that no other host could start, or only with other disks.
+
+    A VM that may run on no other host is judged on its own.
+    """
+    usable = [it.name for it in spec.nodes if snapshot.is_member(it.name)]
+    targets = {}
+    for vm in (vm for vm in spec.vms if vm.name in vms):
+        if hosts := snapshot.hosts(vm.name):
+            others = (it for it in usable if it not in (*hosts, *vm.avoid))
+            targets[vm.name] = tuple(it for it in others if not snapshot.is_parked(it)) or hosts
+    if not targets:
+        return []
+    question = Question(tuple(targets), compares_disks=True)
+    offers = nodes.try_each(_responsive(snapshot, usable), system_node.offer, question)
+    stranded = (
+        Problem(vm, f"would not start after a failure, {_text(reasons)}", code="VM_STRANDED")
+        for vm, reasons in failing_starts(spec, offers, targets).items()
+    )
+    return [*_other_disks(offers), *stranded, *_unanswered(offers)]
+
+
+def _responsive(snapshot: Snapshot, names: Collection[str]) -> list[str]:
+    """Leave out the nodes on which libvirt or a filesystem may hang."""
+    return [
+        node.name
+        for node in map(snapshot.node, sorted(names))
+        if node.is_quorate and not node.unknown(Aspect.HYPERVISOR) and not node.failing_mounts
+    ]
+
+
+def _other_disks(offers: Offers) -> Iterator[Problem]:
+    for offer in known(offers).values():
+        for vm, lines in offer.other_disks.items():
+            yield Problem(vm, "; ".join(lines), _OTHER_DISKS, "VM_DISKS_DIFFER")
+
+
+def _unanswered(offers: Offers) -> Iterator[Problem]:
+    for node, offer in offers.items():
+        if isinstance(offer, Unknown):
+            yield Problem(node, f"cannot check starts of VMs: {offer.reason}", code="UNOBSERVED")
+
+
+def _text(reasons: Mapping[str, str]) -> str:
+    """Return each reason once, after the nodes that have it."""
+    return "; ".join(
+        f"on {', '.join(node for node in reasons if reasons[node] == reason)}: {reason}"
+        for reason in dict.fromkeys(reasons.values())
+    )
