@@ -34,6 +34,7 @@ from kvmha.jobs.system_job import Job
 from kvmha.migration import system_joining as joining
 from kvmha.migration import system_master as migration
 from kvmha.migration.moves import moves
+from kvmha.migration.system_master_starts import failing_restarts
 from kvmha.observing.facts.aspects import Configuration, Tasks
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
@@ -150,6 +151,7 @@ def plan(
             *refused,
             *running_vms.disks_in_use(snapshot, whole.whole.changes),
             *running_vms.under_tasks(whole.whole, lambda vm: jobs.get(vm, "")),
+            *_failing_restarts(job, whole.whole, of_nodes),
             *own.problems,
         ],
         later=[*texts(later), *own.later],
@@ -174,6 +176,18 @@ def plan(
         health=[*broken, *(_health(cluster, seen, names) if is_up else ())],
         cluster=cluster,
     )
+
+
+def _failing_restarts(job: Job, todo: Plan, parts: Mapping[str, Part]) -> list[Problem]:
+    """Return the VMs that would not survive their restart. New XML is checked by its own plan."""
+    vms = {vm for part in parts.values() for change in part.disruptions for vm in change.hits}
+    if job.master.run.deployment.cluster_wide.disruption is Disruption.CLUSTER_STOP:
+        vms |= job.snapshot.places.keys()
+    if not vms:
+        return []
+    domains = (step for step in steps(job.cluster) if step.function == DOMAIN and step.id in parts)
+    vms -= {step.arguments["vm"] for step in domains if parts[step.id].changes}
+    return failing_restarts(job, todo, vms, brings_storage=True)
 
 
 def _kept(planned: Answers, todo: Plan) -> list[str]:

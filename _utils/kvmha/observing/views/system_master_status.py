@@ -12,6 +12,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.jobs import system_gather
 from kvmha.jobs import system_silence as silence
 from kvmha.jobs.system_nodes import SILENT, Nodes, Wait, is_silent
+from kvmha.migration.system_master_starts import failing_failovers
 from kvmha.observing.facts import system_agents
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.facts.figures import Figures
@@ -62,6 +63,10 @@ def status(
         troubles.append(str(error))
     data: dict[str, Any] = serialize.to_dict(cluster_status)
     notes = [*silence.causes(master, cluster, snapshot), *doubtful(master.pillar, spec)]
+    nodes = Nodes.of(master, *master.cluster(spec), silent)
+    failing = failing_failovers(nodes, cluster, snapshot, snapshot.places if drift else ())
+    data["problems"] += map(str, failing)
+    data["problem_codes"] += (problem.code for problem in failing)
     return data | {
         "problems": [*data["problems"], *troubles],
         "problem_codes": [*data["problem_codes"], *["LEDGER_UNUSABLE"] * len(troubles)],
