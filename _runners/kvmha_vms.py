@@ -1,4 +1,4 @@
-"""List, start, stop, restart and move VMs, and reach their consoles."""
+"""List, start, stop, restart, move and rename VMs, and reach their consoles."""
 
 from collections.abc import Callable
 from typing import Any
@@ -170,6 +170,28 @@ def move_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
     options = {"vms": names_in(name), "to": to, "confirm": confirm}
     return _job("move_vm", vm_move.apply, minion, allow=allow, test=test, **options)
+
+
+@typed
+def rename_vm(name: str, confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+    """Give a VM its new name in the pillar, where ``former_names`` lists the present one.
+
+    A running VM restarts once. It keeps its UUID, MAC addresses, disks, snapshots and backups.
+
+    :param str name: The new name.
+    :param str confirm: The new name, and those of the VMs that restart with it.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.rename_vm wiki confirm=wiki
+    """
+    from kvmha.operations.vm_rename import system_master as vm_rename
+
+    return _job("rename_vm", vm_rename.apply, minion, vm=name, confirm=confirm, test=test)
 
 
 @typed

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import yaml
 
+from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.runner import Runner
 from kvmha.deployment import node_steps
 from kvmha.jobs import system_lock
+from kvmha.operations.vm_rename import system_node as renames
 from kvmha.pillar.document import PLANNED
 from kvmha.resources import retries
 from kvmha.vms.domain.desired import find
+from kvmha.vms.system_names import Rename
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation, files_of, status_of
 from tests.simulated.simulated_node import NOTHING, Answer, Node, state_result
@@ -105,6 +112,37 @@ class NodeWithVms(Node):
         for change in todo.changes:
             self.cluster.files.remove(change.address.removeprefix("file:"))
         return todo
+
+    # Renames: the real steps in the CIB, with the list of files for the folder
+
+    def vm_rename__plan_rename(self, vm: str) -> Plan:
+        with self._renaming() as here:
+            return renames.plan_rename(here, vm)
+
+    def vm_rename__rename(self, vm: str, approved: Answer) -> Plan:
+        with self._renaming() as here:
+            return renames.rename(here, vm, Plan.from_dict(approved))
+
+    @contextmanager
+    def _renaming(self) -> Iterator[NodeContext]:
+        def due(_runner, spec, vm) -> Rename | None:
+            if not self.has_storage:
+                raise Violation(f"{self.host.name} has no storage to rename {vm.name} on")
+            mounts = (spec.filesystem_of(vm).mount,)
+            is_done = files_of(spec, vm)[-1] in self.cluster.files
+            return None if is_done else Rename(vm.first_name, vm.name, vm.former_names, mounts)
+
+        def move(_spec, _vm, job: Rename) -> None:
+            if any(job.old in host.domains for host in self.cluster.hosts.values()):
+                raise Violation(f"{job.old} runs while its files are renamed")
+            self.cluster.files[:] = [it.replace(job.old, job.new) for it in self.cluster.files]
+
+        with (
+            patch.multiple(renames.rename_files, due=due, move=move, write=lambda _: None),
+            patch.object(renames.lock, "vm_lock", lambda *_: nullcontext()),
+            patch.object(renames.Libvirt, "is_active", lambda _, vm: vm in self.host.domains),
+        ):
+            yield NodeContext(Runner(), self.spec, self.host.name)
 
     # Adoption
 

@@ -20,6 +20,7 @@ from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.resources import system as resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_lock as lock
+from kvmha.vms import system_names as names
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.format import is_unfinished
 from kvmha.vms.schema import Vm
@@ -30,14 +31,21 @@ _LOOK_SECONDS = 5.0
 
 
 def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
-    """Return the new VMs whose disks or XML were refused, have failed, or are being restored."""
+    """Return the new VMs whose disks or XML were refused, have failed, or are being restored.
+
+    Raises Refused while a resource has the former name of a VM, and so would seem to be unwanted.
+    """
 
     def is_ready(vm: Vm) -> bool:
         text = files.read(domain.xml_path(spec, vm))
         return not (text is None or is_unfinished(text) or lock.is_blocked(spec.folder_of(vm)))
 
     missing = [vm for vm in spec.vms if not is_ready(vm)]
-    known = (pacemaker.query(runner) or "") if missing else ""
+    former = {old: vm.name for vm in spec.vms for old in vm.former_names if old != vm.name}
+    known = (pacemaker.query(runner) or "") if missing or former else ""
+    for old, new in former.items():
+        if f'id="vm-{old}"' in known:
+            raise Refused(f"{new} still has the name {old}", hint=names.command(new))
     return tuple(vm.name for vm in missing if f'id="vm-{vm.name}"' not in known)
 
 

@@ -10,7 +10,7 @@ import itertools
 import posixpath
 import re
 import string
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -156,6 +156,13 @@ def _paths(spec: ClusterSpec, source: DiskSource | None) -> Iterator[tuple[str, 
     yield from _named(spec, attributes | {"pool": source.pool, "volume": source.volume})
     if source.protocol and source.name:
         yield "name", f"{source.protocol}:{source.name}"
+
+
+def paths_in(spec: ClusterSpec, attributes: Mapping[str, str]) -> Iterator[str]:
+    """Yield the path of a disk whose ``<source>`` has ``attributes``, as ``Source`` has it."""
+    yield from (path for _, path in _named(spec, dict(attributes)))
+    if "protocol" in attributes and "name" in attributes:
+        yield f"{attributes['protocol']}:{attributes['name']}"
 
 
 def _named(spec: ClusterSpec, attributes: dict[str, Any]) -> Iterator[tuple[str, str]]:

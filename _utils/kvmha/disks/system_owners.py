@@ -20,6 +20,7 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_openers as openers
 from kvmha.disks.sources import Source, sources
+from kvmha.disks.sources import key as name_key
 from kvmha.disks.validate_owners import SHARE, claimed
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.storage_part import HasStorage
@@ -52,6 +53,14 @@ def refuse(spec: ClusterSpec, vm: Vm) -> None:
     if problems:
         hint = f"specify another disk; {SHARE} domain.devices.disks of each VM"
         raise Refused(f"refused: {'; '.join(problems)}", hint=hint)
+
+
+def overlap(spec: ClusterSpec, one: str, other: str) -> bool:
+    """Return True if two paths lead to the same disk, or to a disk and a part of it."""
+    if name_key(spec, one) == name_key(spec, other):
+        return True
+    keys = _keys(one)
+    return bool(keys and (keys & _below(other) or _keys(other) & (keys | _below(one, whole=True))))
 
 
 def refuse_doubled(spec: HasStorage, *devices: str) -> None:

@@ -19,6 +19,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
 
 _CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="([^"]*)/([^"/]+)/\2\.xml"')
+_ANY_CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="(/[^"]*\.xml)"')
 _LOOK_SECONDS = 2.0
 
 
@@ -64,6 +65,11 @@ def wanted(spec: ClusterSpec, vm: Vm) -> Vm:
 def configured(cib: str | None = None) -> dict[str, str]:
     """Return VM -> mount point by the text ``cib``; by default, by the CIB on this node's disk."""
     return {vm: mount for mount, vm in _CONFIG.findall(_saved_cib() if cib is None else cib)}
+
+
+def configs() -> set[str]:
+    """Return the XML files that resources name, also those that kvmha has not made."""
+    return set(_ANY_CONFIG.findall(_saved_cib()))
 
 
 def _saved_cib() -> str:

@@ -286,6 +286,10 @@ class ClusterSpec:
         """Return the VMs that are members of the tier called ``tier``."""
         return [vm for vm in self.vms if vm.tier == tier and vm.present]
 
+    def first_name_of(self, vm: str) -> str:
+        """Return the name under which the VM ``vm`` was created, as far as the pillar tells."""
+        return next((it.first_name for it in (*self.vms, *self.former_vms) if it.name == vm), vm)
+
     def migrates(self, vm: Vm) -> bool:
         """Return True if Pacemaker may migrate ``vm``: see ``system_migration_default``."""
         return bool(vm.migrate) and vm.name not in self.restarting_vms

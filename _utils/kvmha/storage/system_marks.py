@@ -69,10 +69,10 @@ def _proofs(spec: ClusterSpec, vms: Sequence[Vm]) -> dict[str, str]:
     """Return the path of the proof for each of ``vms`` whose filesystem is mounted here."""
     paths: dict[str, str] = {}
     for filesystem in spec.storage.filesystems:
-        names = [vm.name for vm in vms if spec.filesystem_of(vm) is filesystem]
+        names = {vm.name: vm.first_name for vm in vms if spec.filesystem_of(vm) is filesystem}
         if names and filesystem.mount in host.mounts():
             answers.before_reading(spec, filesystem)
-            paths |= {name: f"{filesystem.mount}/{FOLDER}/failover-{name}.json" for name in names}
+            paths |= {vm: f"{filesystem.mount}/{FOLDER}/failover-{names[vm]}.json" for vm in names}
     return paths
 
 

@@ -22,6 +22,7 @@ from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store import system_directory as directory
 from kvmha.vm_backup.store.system_losses import record_loss
 from kvmha.vm_backup.store.system_shelf import Shelf
+from kvmha.vm_backup.store.system_source import holding
 from kvmha.vm_backup.take import system as backup
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.system_lock import vm_lock
@@ -114,8 +115,9 @@ def listing(here: NodeContext, vms: tuple[str, ...] = (), cluster: str = "") -> 
     identities = _identities(here, top)
 
     def read(advance: Advance) -> tuple[Entry, ...]:
-        shelves = (directory.survey(top / vm, advance) for vm in vms or names)
-        return tuple(entry for it in shelves for entry in _entries(it, identities))
+        folders = dict.fromkeys([*map(here.cluster.first_name_of, vms), *vms] or names)
+        shelves = (directory.survey(top / name, advance) for name in folders)
+        return tuple(entry for it in shelves for entry in _entries(here, it, identities))
 
     return Listing(str(top), _briefly(here, read), others)
 
@@ -123,7 +125,7 @@ def listing(here: NodeContext, vms: tuple[str, ...] = (), cluster: str = "") -> 
 @looks
 def plan_deletion(here: NodeContext, vm: str, names: tuple[str, ...], cluster: str = "") -> Plan:
     """Return what ``delete`` would do; raise Refused while the backups are in use."""
-    todo = _deletion(here, _shelf(here, vm, cluster), names)
+    todo = _deletion(here, _shelf(here, vm, cluster, names), names)
     store.refuse_used(here.cluster, vm)
     return todo
 
@@ -133,18 +135,18 @@ def delete(here: NodeContext, vm: str, names: tuple[str, ...], cluster: str, exp
     """Delete the backups ``names`` and those that build on them, if that is the plan ``expect``."""
     _require_names(vm)
     with store.unused(here.cluster, vm):
-        shelf = _shelf(here, vm, cluster)
+        shelf = _shelf(here, vm, cluster, names)
         done = _deletion(here, shelf, names)
         done.refuse_stale(expect)
         _briefly(here, partial(directory.hide, shelf.folder, shelf.with_dependents(names)))
-    record_loss(here.cluster, vm)
+    record_loss(here.cluster, _name_now(here, shelf))
     sweep = partial(directory.sweep, shelf.folder, "")
     return done.noted(*in_child(sweep, shelf.folder, STALL_SECONDS))
 
 
 def _deletion(here: NodeContext, shelf: Shelf, names: tuple[str, ...]) -> Plan:
-    vm, doomed = shelf.folder.name, shelf.with_dependents(names)
-    entries = {it.name: it for it in _entries(shelf, _identities(here, shelf.folder.parent))}
+    vm, doomed = _name_now(here, shelf), shelf.with_dependents(names)
+    entries = {it.name: it for it in _entries(here, shelf, _identities(here, shelf.folder.parent))}
     changes = []
     for it in (entries[name] for name in doomed):
         text = "damaged" if it.error else rounded_size(it.size)
@@ -167,9 +169,19 @@ def _briefly(here: NodeContext, work: Callable[[Advance], R]) -> R:
     return in_child(work, here.cluster.vm_backups.directory, directory.CONTACT_SECONDS)
 
 
-def _shelf(here: NodeContext, vm: str, cluster: str) -> Shelf:
+def _shelf(here: NodeContext, vm: str, cluster: str, names: tuple[str, ...]) -> Shelf:
     _require_names(vm, *filter(None, [cluster]))
-    return _briefly(here, lambda advance: directory.survey(_top(here, cluster) / vm, advance))
+
+    def read(advance: Advance) -> Shelf:
+        own = _top(here, cluster) / here.cluster.first_name_of(vm)
+        return directory.survey(holding(own, vm, names), advance)
+
+    return _briefly(here, read)
+
+
+def _name_now(here: NodeContext, shelf: Shelf) -> str:
+    first = shelf.folder.name
+    return next((vm.name for vm in here.cluster.vms if vm.first_name == first), first)
 
 
 def _top(here: NodeContext, cluster: str) -> Path:
@@ -184,7 +196,7 @@ def _overview(
 ) -> tuple[Path, list[str], tuple[str, ...]]:
     """Return the folder of ``cluster``, the VMs that it may have, and the other clusters."""
     top = _top(here, cluster)
-    vms = {it.name for it in store.entries(top)} | {vm.name for vm in here.cluster.vms}
+    vms = {it.name for it in store.entries(top)} | {vm.first_name for vm in here.cluster.vms}
     others = (it for it in store.entries(top.parent) if it != top)
     used = (it.name for it in others if any(it.glob(f"*/*Z/{store.MANIFEST}")))
     return top, sorted(vms), tuple(used)
@@ -207,8 +219,10 @@ def _identities(here: NodeContext, top: Path) -> dict[str, Identity]:
     return found
 
 
-def _entries(shelf: Shelf, identities: Mapping[str, Identity]) -> Iterator[Entry]:
-    vm = shelf.folder.name
+def _entries(
+    here: NodeContext, shelf: Shelf, identities: Mapping[str, Identity]
+) -> Iterator[Entry]:
+    vm = _name_now(here, shelf)
     for name, stored in shelf.backups.items():
         if not stored.chain:
             yield Entry(vm, name, error=stored.error)

@@ -136,6 +136,14 @@ class Vm(Removable):
     OPTIONAL_IF_ABSENT: ClassVar[tuple[str, ...]] = ("memory", "stop_timeout")
 
     name: str = field("name", "Name of the virtual machine.", example="db1")
+    former_names: tuple[str, ...] = field(
+        "name",
+        "Earlier names, oldest first, for `kvmha.rename_vm`. Keep them: backups and the identity "
+        "for cloud-init follow the first.",
+        many=True,
+        default=(),
+        example=["sql1"],
+    )
     state: str = state(
         "`absent` shuts the virtual machine down and removes it from the cluster. Its disks are "
         "kept.",
@@ -272,6 +280,11 @@ class Vm(Removable):
     monitor_timeout: int = field(
         "duration", "Timeout of the monitor operation.", default=60_000, example="60s"
     )
+
+    @property
+    def first_name(self) -> str:
+        """The name under which the VM was created."""
+        return (*self.former_names, self.name)[0]
 
     @property
     def forced_stop_timeout(self) -> int:

@@ -22,6 +22,18 @@ def vm_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
     yield from repeated_in("vms", spec.vms, hint=hint, code="VM_NAME_DUPLICATE")
 
 
+@rule("vms[].name", "vms[].former_names[]")
+def former_names_have_one_owner(spec: ClusterSpec) -> Iterator[Problem]:
+    """Keep the former names of a VM from all others, which would get its identity and backups."""
+    owners = {vm.name: vm.name for vm in spec.vms}
+    for i, vm in enumerate(spec.vms):
+        for j, name in enumerate(vm.former_names):
+            if (owner := owners.setdefault(name, vm.name)) != vm.name:
+                message = f"{name} is also a name of the VM '{owner}'"
+                hint = "keep one entry for a renamed VM, and give a new VM another name"
+                yield Problem(f"vms[{i}].former_names[{j}]", message, hint, "VM_NAME_DUPLICATE")
+
+
 @rule("storage.filesystems[].name", "vms[].filesystem")
 def vms_have_a_filesystem(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a cluster filesystem for each VM, so that every node can access its disks."""

@@ -56,7 +56,7 @@ from kvmha.vm_backup.restore.system_survey import read_record
 from kvmha.vm_backup.store import system as vm_backups
 from kvmha.vm_backup.take import system_changes
 from kvmha.vms import system_disks as disks
-from kvmha.vms import system_folder
+from kvmha.vms import system_folder, system_names
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
@@ -180,6 +180,7 @@ FORMATS = {
     "disks.json": of_vm("disks.json", lambda s: disks._read_record(s.spec, s.vm)),
     ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
     ".relocation.json": of_vm(".relocation.json", lambda s: system_folder.begun(str(s.folder))),
+    ".rename.json": of_vm(".rename.json", lambda s: system_names.read(s.folder)),
     ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
     ".backups.json": of_vm(".backups.json", lambda s: vm_backups.history(s.spec, s.vm)),
     ".changes.json": of_vm(".changes.json", lambda s: system_changes.read(s.folder)),

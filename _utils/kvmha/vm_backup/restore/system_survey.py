@@ -21,6 +21,7 @@ from kvmha.spec.reader import read_part
 from kvmha.vm_backup.format_records import SavedDisk
 from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vm_backup.store.system_source import Backup, find, require_name
+from kvmha.vms import system_claims as claims
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import format as domain
@@ -29,6 +30,7 @@ from kvmha.vms.domain.desired_disks import unwritten
 from kvmha.vms.firmware.desired_xml import store_name, store_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_catalogue as catalogue
+from kvmha.vms.system_names import require_renamed
 
 _VERSION = 1
 _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or @device!='disk')]"
@@ -189,6 +191,8 @@ def survey(here: NodeContext, request: Request) -> Restore:
         _refuse_taken(restore, is_listed=bool(listed))
     if listed:
         _refuse_unfit(here, restore)
+    stored = domain.parse(before.xml) if before.xml else None
+    claims.refuse_taken(cluster, vm, domain.parse(xml), stored)
     return restore
 
 
@@ -301,6 +305,7 @@ def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
 
 def _refuse_unfit(here: NodeContext, restore: Restore) -> None:
     cluster, vm = here.cluster, restore.vm
+    require_renamed(cluster, vm)
     if names := catalogue.names(cluster, vm):
         hint = f"delete them, see salt-run kvmha.snapshots {vm.name}; or restore with to=NAME"
         raise Refused(f"{vm.name} has snapshots: {', '.join(names)}", hint=hint)

@@ -94,6 +94,17 @@ def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Bac
     return in_child(partial(_find, cluster, vm, name, identity), cluster.vm_backups.directory)
 
 
+def holding(own: Path, vm: str, names: Sequence[str]) -> Path:
+    """Return the folder ``own`` of ``vm``, unless ``names`` are backups of an earlier namesake.
+
+    The two differ only for a renamed VM. Call this in a child.
+    """
+    other = own.with_name(vm)
+    if other != own and {*names} & ({*store.names(other)} - {*store.names(own)}):
+        return other
+    return own
+
+
 def check(
     folder: Path, chain: Sequence[Manifest], path: Path | None = None, *, firmware: bool = True
 ) -> Backup:
@@ -116,7 +127,7 @@ def check(
 
 
 def _find(cluster: ClusterSpec, vm: str, name: str, identity: Identity, advance: Advance) -> Backup:
-    folder = store.folder_of(cluster, vm)
+    folder = holding(store.folder_of(cluster, vm), vm, [name])
     name, notes = _choose(folder, name, identity, advance)
     try:
         chain = store.chain(folder, name)

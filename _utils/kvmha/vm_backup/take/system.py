@@ -240,7 +240,7 @@ class _Backup:
             saved = dict(self._save(task, source, draft) for source in instant.sources)
         manifest = Manifest(
             self.cluster.cluster.first_name,
-            self.vm.name,
+            self.vm.first_name,
             name,
             now,
             tuple(saved),

@@ -121,7 +121,9 @@ def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> doma
     root = etree.Element("domain", type=vm.type)
     domain.add(root, "name", vm.name)
     if settings.uuid or not settings.whole:
-        domain.add(root, "uuid", settings.uuid or domain_uuid(spec.cluster.first_name, vm.name))
+        domain.add(
+            root, "uuid", settings.uuid or domain_uuid(spec.cluster.first_name, vm.first_name)
+        )
     for tag in ("memory",) if settings.whole else ("memory", "currentMemory"):
         domain_defaults.set_size(domain.add(root, tag), vm.memory)
     domain.add(root, "vcpu", str(vm.vcpus))

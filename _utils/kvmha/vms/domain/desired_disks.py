@@ -143,7 +143,7 @@ def seed_texts(vm: Vm) -> dict[str, str]:
     seed = vm.seed
     if not (seed.user_data or seed.meta_data or seed.network_config):
         return {}
-    meta = seed.meta_data or f"instance-id: {vm.name}\nlocal-hostname: {vm.name}\n"
+    meta = seed.meta_data or f"instance-id: {vm.first_name}\nlocal-hostname: {vm.first_name}\n"
     texts = {"user-data": seed.user_data or "#cloud-config\n", "meta-data": meta}
     return texts | ({"network-config": seed.network_config} if seed.network_config else {})
 

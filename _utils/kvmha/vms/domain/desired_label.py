@@ -22,7 +22,7 @@ def add(root: Element, spec: ClusterSpec, vm: Vm, stored: Element | None, offers
     """Label a new VM that needs it, and keep that label until the pillar has ``seclabels``."""
     if vm.domain and vm.domain.seclabels:
         return
-    categories, label = _categories(f"{spec.cluster.first_name}/{vm.name}"), ""
+    categories, label = _categories(f"{spec.cluster.first_name}/{vm.first_name}"), ""
     if stored is None:
         bases = {host.labels.get(vm.type) for host in offers.values() if host}
         if len(bases) == 1 and all(bases) and vm.migrate and needs_label(spec, vm):

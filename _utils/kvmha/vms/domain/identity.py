@@ -43,7 +43,7 @@ def identified(spec: ClusterSpec, vm: Vm, stored: Element | None) -> Vm:
     """
     targets = [target for _, target in disk_sources.targets(vm)]
     macs = [
-        card.mac.lower() or derived_mac(spec.cluster.first_name, vm.name, index)
+        card.mac.lower() or derived_mac(spec.cluster.first_name, vm.first_name, index)
         for index, card in enumerate(vm.interfaces)
     ]
     if stored is not None:
@@ -116,7 +116,7 @@ def _refuse_shifted(vm: Vm, by_position: list[str], kept: list[str]) -> None:
 
 def _kept_macs(spec: ClusterSpec, vm: Vm, stored: Element, by_position: list[str]) -> list[str]:
     def own() -> Iterator[str]:
-        return (derived_mac(spec.cluster.first_name, vm.name, n) for n in range(_MOST_CARDS))
+        return (derived_mac(spec.cluster.first_name, vm.first_name, n) for n in range(_MOST_CARDS))
 
     cards = {
         card.find("mac").get("address").lower(): card

@@ -32,7 +32,7 @@ def in_folder(root: Element, spec: ClusterSpec, vm: Vm) -> Element:
         backend.set("persistent_state", "yes")
         if root.find("uuid") is None:  # libvirt finds the TPM by it
             identity = etree.Element("uuid")
-            name = f"urn:kvmha:{spec.cluster.first_name}/{vm.name}"
+            name = f"urn:kvmha:{spec.cluster.first_name}/{vm.first_name}"
             identity.text = str(uuid.uuid5(uuid.NAMESPACE_URL, name))
             root.find("name").addnext(identity)
     return root

@@ -10,12 +10,14 @@ from contextlib import suppress
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.resources.agents.virtual_domain import SCRIPT
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_claims as claims
+from kvmha.vms import system_names as names
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.firmware import desired
@@ -92,10 +94,22 @@ def _plans(spec: ClusterSpec) -> Iterator[tuple[Vm, desired.Wanted, Plan]]:
         if not desired.may_have(spec, vm, _text(spec, vm) or "") or is_blocked(spec.folder_of(vm)):
             continue
         written = _written(spec, vm)
+        if written is None and _is_refused(spec, vm):
+            continue
         state = desired.wanted(spec, vm, domain.complete(spec, vm, written, None))
         if state != desired.Wanted():
             here = _observe(spec.folder_of(vm), vm.name, state, has_xml=written is not None)
             yield vm, state, desired.plan(spec, vm, state, here)
+
+
+def _is_refused(spec: ClusterSpec, vm: Vm) -> bool:
+    """The link for a new VM with the UUID of another would take the TPM from that one."""
+    try:
+        names.require_renamed(spec, vm)
+        claims.require_own(spec, vm)
+    except Refused:  # the VM's own step reports it
+        return True
+    return False
 
 
 def _written(spec: ClusterSpec, vm: Vm) -> domain_format.Element | None:

@@ -1,0 +1,1 @@
+"""Renaming a VM: ADR 92."""

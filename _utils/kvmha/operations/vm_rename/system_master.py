@@ -1,0 +1,65 @@
+"""Giving a VM the new name that it has in the pillar."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from kvmha.calls.system_node_calls import vm_named
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import DEPLOY, Plan
+from kvmha.deployment.system_copies import link_tpm
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import Aspect
+from kvmha.operations.vm_rename.system_node import plan_rename, refuse_defined, rename
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vms.schema import Vm
+from kvmha.vms.system_names import HOW_TO
+
+
+def apply(master: Master, vm: str, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+    """Rename the VM that the pillar calls ``vm``; see ``salt-run kvmha.rename_vm``."""
+    cluster = master.cluster(None)[1]
+    if not any(it.name == vm and it.former_names for it in cluster.vms):
+        hint = f"set name: NEW and former_names: [OLD], then give this command NEW; see {HOW_TO}"
+        raise KvmhaError(f"the pillar has no VM {vm!r} with former_names", hint=hint)
+    work = partial(_work, vm=vm_named(cluster, vm))
+    return run(master, f"the rename of {vm}", work, confirm=confirm, test=test)
+
+
+def _work(job: Job, vm: Vm) -> Work:
+    job.leave_out({*job.snapshot.out_of_service, *job.away()})
+    nodes = job.master.in_service(job.cluster)
+    refuse(job.snapshot.unknown(Aspect.HYPERVISOR, nodes))
+    node, rest = _node(job, vm), f"backup schedules and metrics get the new name from: {DEPLOY}"
+    if not (todo := job.ask(node, plan_rename, vm.name)):
+        return Work(notes=(*todo.notes, rest))
+    job.ask_each(nodes, refuse_defined, vm.name)
+
+    def act() -> Plan:
+        job.announce(todo)
+        done = job.ask(node, rename, vm.name, todo)
+        job.find_power_cuts(nodes if len(todo.interrupted) > 1 else [node])
+        job.ask_each(nodes, link_tpm, vm.name)
+        return done
+
+    others = [name for name in todo.interrupted if name not in (vm.name, *vm.former_names)]
+    restarts = f", and restarts {', '.join(todo.interrupted)}" if todo.interrupted else ""
+    return Work(
+        [Step(todo, act, if_failed=f"{vm.name} may be down")],
+        confirm=",".join([vm.name, *others]),
+        effect=f"renames {todo.changes[0].old} to {vm.name}{restarts}",
+        closing=lambda: [rest],
+    )
+
+
+def _node(job: Job, vm: Vm) -> str:
+    """Return the VM's host; for a stopped one, a node that has its filesystems."""
+    for name in (name for name in vm.former_names if job.hosts([name])):
+        return job.node_for(name)
+    needed = (job.cluster.filesystem_of(vm), *job.cluster.filesystems_of_disks(vm))
+    mounts = [it.mount for it in needed if it]
+    return job.leader(
+        preferring=[it.name for it in job.snapshot.nodes if all(map(it.has_mounted, mounts))]
+    )

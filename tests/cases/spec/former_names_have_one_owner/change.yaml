@@ -1,0 +1,1 @@
+vms[0].former_names: [ap1]
