@@ -229,11 +229,13 @@ def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
         for constraint in on_filesystem(vm, item)
     }
     homes = {f"{spec.folder_of(vm)}/{vm.name}.xml" for vm in spec.vms}
+    former = {f"vm-{old}" for vm in spec.vms for old in vm.former_names if old != vm.name}
     for change in changes:
         name = re.sub("^cib:property/(stonith|fencing)-", "", change.address)
         least = 0 if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, 0)
         is_short = least and (duration_of(change.new) or 0) < least
         has_moved = change.at.key == "param/config" and change.old in homes
+        has_moved |= change.action is Action.CREATE and change.at.name in former
         if is_short or has_moved or (change.address in needed and change.new is None):
             hint = "restore a later backup, or single objects: only=cib/ID"
             raise Refused(f"unsafe with the current pillar: {change.text()}", hint=hint)

@@ -32,7 +32,7 @@ def folder_of(cluster: ClusterSpec, vm: str) -> Path:
     if not directory:
         hint = "set vm_backups.directory: see docs/how-to/vm-backups.md"
         raise KvmhaError("the pillar names no directory for backups of VMs", hint=hint)
-    folder = Path(directory, cluster.cluster.first_name, vm)
+    folder = Path(directory, cluster.cluster.first_name, cluster.first_name_of(vm))
     # Unlike stat, opening a folder triggers its automount, and shows what other NFS clients added.
     if not entries(Path(directory)) and not Path(directory).is_dir():
         raise KvmhaError(f"{directory} does not exist", hint="mount it on all nodes")
@@ -125,7 +125,8 @@ def refuse_used(cluster: ClusterSpec, vm: str) -> None:
 
 def _lock_path(cluster: ClusterSpec, vm: str) -> Path:
     shared_first = sorted(cluster.storage.filesystems, key=lambda it: not it.is_shared)
-    return Path(next((it.mount for it in shared_first), "/run"), f".{vm}@backups.lock")
+    mount = next((it.mount for it in shared_first), "/run")
+    return Path(mount, f".{cluster.first_name_of(vm)}@backups.lock")
 
 
 @contextmanager

@@ -20,6 +20,7 @@ from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
 from kvmha.vms import desired_monitor
+from kvmha.vms import system_claims as claims
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_folder as folders
 from kvmha.vms import system_images as images
@@ -95,7 +96,7 @@ def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: 
         places.refuse_mistakes(cluster, vm)
         return _plan(runner, minion, cluster, places.as_placed(cluster, vm), live)[0]
 
-    return unless_busy(cluster.folder_of(vm), missing)
+    return unless_busy(cluster.folder_of(vm), lambda: claims.guarded(cluster, vm, missing))
 
 
 def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
