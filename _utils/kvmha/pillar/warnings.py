@@ -8,15 +8,20 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
 from kvmha.corosync.warnings import fencing_loop
+from kvmha.resources.overlay import flatten
+from kvmha.resources.rules.objects import value_of
 from kvmha.schema.kinds import usual_time
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import devices, of_kind
 from kvmha.spec.rule_helpers import is_unstable
+from kvmha.spec.volumes import lookup
 from kvmha.storage.multipath.warnings import path_warnings
+from kvmha.storage.schema import SHARED
 from kvmha.vm_backup.desired import filesystem_with_backups
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
+_DRBD = re.compile(r"/dev/drbd[\d/_]")
 _LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s
 _STOP_WITH_AGENT = 90_000  # the 60 s of ``_stops``, and time to shut down
 
@@ -25,7 +30,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
     """Return what a person should look at; nothing of it keeps a run from starting."""
     checks = (
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
-        *(fencing_loop, path_warnings, _backups),
+        *(fencing_loop, path_warnings, _backups, _drbd),
     )
     return [problem for check in checks for problem in check(spec)]
 
@@ -117,6 +122,30 @@ def _backups(spec: ClusterSpec) -> Iterator[Problem]:
         message = f"lies on {own.name}: the backups fill the VMs' filesystem, and are lost with it"
         hint = "name a directory on a mounted NAS"
         yield Problem("vm_backups.directory", message, hint, "BACKUPS_BESIDE_VMS")
+
+
+def _drbd(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn of DRBD with two primaries: if its link fails, each host writes to its own copy."""
+    hint = (
+        "use a shared LUN, or give DRBD 'fencing resource-and-stonith' and a fence-peer handler; "
+        "kvmha checks neither"
+    )
+    for place, device in _cluster_filesystems(spec):
+        volume = lookup(spec, device.removeprefix("/dev/"))
+        if any(map(_DRBD.match, volume.group.devices if volume else [device])):
+            message = f"{device} is on DRBD: a lost link can split the cluster filesystem in two"
+            yield Problem(place, message, hint, "FILESYSTEM_ON_DRBD")
+
+
+def _cluster_filesystems(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
+    """Yield the place and device of each, those of an adopted cluster too."""
+    for index, filesystem in enumerate(spec.storage.filesystems):
+        if filesystem.is_shared:
+            yield f"storage.filesystems[{index}].device", filesystem.device
+    for index, outer in enumerate(spec.cib.resources):
+        for resource in flatten([outer]):
+            if value_of(resource.params, "fstype") in SHARED:
+                yield f"cib.resources[{index}]", value_of(resource.params, "device") or ""
 
 
 def _times(spec: ClusterSpec) -> Iterator[Problem]:
