@@ -12,6 +12,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
+from kvmha.host import system_room
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pacemaker.cib.merge import edit
 from kvmha.pillar import load
@@ -70,6 +71,16 @@ def site(example, changed, tmp_path_factory):
         site.blocks.run("create", str(site.xml))
         eventually(count_reaches(site.old, 1), timeout=120)
         yield site
+
+
+def test_no_disk_grows_or_is_added_in_the_reserve(site, changed, monkeypatch):
+    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (0, 1024**2))
+    assert not running_disks.plan(site.blocks, site.spec())
+    with pytest.raises(system_room.NoRoom, match="growing hda of web1 needs a reserve"):
+        running_disks.plan(site.blocks, site.spec(size="3MiB"))
+    spec = load(changed(site.pillar, {"vms[0].disks[1]": {"file": "new.raw", "size": "1MiB"}}))
+    with pytest.raises(system_room.NoRoom, match="a new disk of web1 needs a reserve"):
+        vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
 
 
 def test_a_disk_grows_and_never_shrinks(site):

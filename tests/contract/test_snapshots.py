@@ -134,6 +134,16 @@ def test_a_deployment_leaves_out_a_vm_that_is_restored_and_ends_a_backup(site, m
     assert site.xml.read_text() == xml
 
 
+def test_a_snapshot_leaves_the_reserve_and_a_revert_may_use_it(site, monkeypatch):
+    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (8 * MIB, 16 * MIB))
+    with pytest.raises(system_room.NoRoom, match="the snapshot of web1 needs"):
+        node.create(site.here, "web1", "five")
+    assert not site.catalogue().begun and node.plan_revert(site.here, "web1", "four")
+    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (0, 16 * MIB))
+    with pytest.raises(system_room.NoRoom, match=r"reverting web1 needs \dMiB in"):
+        node.plan_revert(site.here, "web1", "four")
+
+
 def test_a_merge_needs_room_for_all_disks_together(site, monkeypatch):
     layer = site.catalogue().find("four").layer
     sizes = dict(system_checks.growth(node._machine(site.here, "web1"), layer)).values()

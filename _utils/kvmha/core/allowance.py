@@ -13,6 +13,7 @@ from kvmha.core.change import Change
 from kvmha.core.disruption import Disruption
 
 DEPLOY = "salt-run kvmha.deploy"
+GROW = f"grow the filesystem: enlarge its LUN or volume, then {DEPLOY}"
 
 
 @dataclass(frozen=True)

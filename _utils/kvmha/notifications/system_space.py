@@ -12,6 +12,7 @@ from typing import Any
 
 from kvmha.agents.state import USED
 from kvmha.core import files, xml_text
+from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
@@ -52,7 +53,7 @@ def _filling(root: Path) -> Iterator[Condition]:
             FILESYSTEM_FILLING,
             mount,
             f"Filesystem {mount} is {float(share):.0%} full. VMs pause when it is full: free some "
-            "space, or grow it.",
+            f"space, or {GROW}",
             f"Filesystem {mount} is no longer running full.",
         )
 

@@ -12,6 +12,7 @@ from kvmha.core.runner import Runner
 from kvmha.disks import system_io as disk_io
 from kvmha.disks.sources import path_of
 from kvmha.host import system_homes as homes
+from kvmha.host import system_room as room
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import volumes
 from kvmha.vms import system_disks as vm_disks
@@ -84,6 +85,8 @@ def _unfinished(spec: ClusterSpec, vm: Vm) -> Plan:
 def _growth(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
     changes, impact = [], []
     for disk, block in _too_small(spec, vm, used):
+        if not disk.is_block:  # the file is thin, and takes its room as the guest writes
+            room.require([(block.path, 0)], f"growing {block.target} of {vm.name}")
         address = f"domain:{vm.name}:disk[{block.target}].size"
         old, new = map(values.size, (block.capacity, _size(spec, disk)))
         changes.append(Change(Action.UPDATE, address, old, new, _LIVE))

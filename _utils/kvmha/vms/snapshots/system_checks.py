@@ -9,6 +9,7 @@ from pathlib import Path
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY, restart_command
+from kvmha.core.values import MIB
 from kvmha.host import system_room as room
 from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_move as moves
@@ -19,6 +20,7 @@ from kvmha.vms.snapshots.system_guest import refuse_foreign_leases
 from kvmha.vms.snapshots.system_layers import Layer
 from kvmha.vms.snapshots.system_machine import Machine
 
+_NEW_OVERLAY = 2 * MIB  # with the records beside it; OCFS2 allocates up to 1 MiB at a time
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_.-]{0,63}")
 _WRITABLE = "devices/disk[source/@*][not(readonly or @device='cdrom')]"
 _UNFIT = {
@@ -50,6 +52,7 @@ def before_create(machine: Machine, name: str) -> Element | None:
     running = _settled(machine)
     if running is not None and not disks.keys() & overlays.disks(running).keys():
         raise Refused(f"{vm} runs with other disks than its XML has", hint=restart_command(vm))
+    room.require([(path, _NEW_OVERLAY) for path in disks], f"the snapshot of {vm}")
     return running
 
 
@@ -99,6 +102,8 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
     for medium in root.xpath("devices/disk[readonly or @device='cdrom'][source/@file]"):
         if not Path(overlays.file_of(medium)).exists():  # such as a seed that has left the pillar
             medium.getparent().remove(medium)
+    needs = [(layer.path, _NEW_OVERLAY) for _, layer in below]
+    room.require(needs, f"reverting {vm}", frees=True)
     return root, below
 
 
