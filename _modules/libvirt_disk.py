@@ -89,7 +89,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
 @user_errors
 def rescan_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """List the VM LUNs that appear smaller on this node than in the pillar. Changes nothing.
+    """List the enlarged LUNs that still have their old size on this node. Changes nothing.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :return: The plan.
@@ -105,7 +105,7 @@ def rescan_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def rescan_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Rescan the sizes of VM LUNs in the kernel and multipath; fail if a LUN has not grown.
+    """Rescan the sizes of LUNs in the kernel and multipath; fail if a LUN has not grown.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :param str expect: Digest of a reviewed plan; fail if the plan differs. Default: no check.

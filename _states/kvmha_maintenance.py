@@ -1,4 +1,4 @@
-"""Remove nodes and filesystems, set up the qdevice and apply cluster-wide changes."""
+"""Remove nodes, grow and remove filesystems, set up the qdevice and apply cluster-wide changes."""
 
 from collections.abc import Callable
 from typing import Any
@@ -7,6 +7,7 @@ from kvmha.deployment import system_qdevice as qdevice
 from kvmha.operations.cluster_wide import system_master as cluster_wide
 from kvmha.operations.filesystem_removal import system_master as filesystem_removal
 from kvmha.operations.node_removal import system_master as removal
+from kvmha.operations.storage_growth import system_master as growth
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.states import converged, when_due
 from kvmha.salt_adapter.system_salt_master import Master
@@ -88,3 +89,20 @@ def filesystems_removed(name: str, allow: str = "reload") -> dict[str, Any]:
     """
     master = Master.of_state(__opts__, __pillar__, __context__)
     return master.converged(name, filesystem_removal.plan, filesystem_removal.apply, allow=allow)
+
+
+@when_due
+def storage_grown(name: str, kind: str = "filesystem") -> dict[str, Any]:
+    """Grow mounted filesystems, or physical volumes, to fill their devices. Runs on the master.
+
+    Each one waits until all hosts see the same size of its device.
+
+    :param str kind: ``filesystem`` or ``pv``. Default: ``filesystem``.
+
+    .. code-block:: yaml
+
+        Filesystems fill their devices:
+          kvmha_maintenance.storage_grown: []
+    """
+    master = Master.of_state(__opts__, __pillar__, __context__)
+    return master.converged(name, growth.plan, growth.apply, kind=kind, allow="none")

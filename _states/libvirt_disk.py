@@ -28,14 +28,14 @@ def current(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 def rescanned(
     name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
 ) -> dict[str, Any]:
-    """Ensure that this node sees each VM LUN with at least the size set in the pillar.
+    """Ensure that this node sees the new size of each enlarged LUN.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :param str allow: Highest permitted impact. Default: ``reload``.
 
     .. code-block:: yaml
 
-        Rescan VM LUNs:
+        Rescan LUNs:
           libvirt_disk.rescanned: []
     """
     return converged(__salt__, __opts__, name, "libvirt_disk.rescan_plan", spec, allow=allow)

@@ -36,6 +36,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pillar.system import findings
 from kvmha.storage import format_health
 from kvmha.storage.gfs2 import format as gfs2
+from kvmha.storage.growth import format as growth
 from kvmha.storage.iscsi import format as iscsi
 from kvmha.storage.lvm import format_conf as lvm_conf
 from kvmha.storage.lvm import format_filter, format_report
@@ -259,6 +260,16 @@ def _sbd(data):
 def _gfs2(data):
     with disk(data) as read, suppress(ValueError):  # the caller names the device
         gfs2.read(read)
+        gfs2.end(read)
+
+
+@target("geometry", bytes)
+def _geometry(data):
+    with suppress(ValueError):  # the caller names the device
+        growth.ocfs2(data)
+    for parse in (growth.xfs, growth.ext4, lambda text: growth.physical_volumes(text, "vg")):
+        with suppress(KvmhaError):
+            parse(output(data))
 
 
 @target("backup_layer", bytes)

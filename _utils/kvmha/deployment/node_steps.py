@@ -123,7 +123,12 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         yield san("Multipath is configured", "multipath.managed", "multipath.plan")
         yield san("iSCSI sessions are established", "iscsi.logged_in", "iscsi.plan")
         yield Step("SAN disks are present", "kvmha.disks_present")
-    yield Step("Resized LUNs are rescanned", "libvirt_disk.rescanned", "libvirt_disk.rescan_plan")
+    yield Step(
+        "Resized LUNs are rescanned",
+        "libvirt_disk.rescanned",
+        "libvirt_disk.rescan_plan",
+        reads_storage=True,
+    )
     yield Step("corosync is configured", "corosync.managed", "corosync.plan", drift="corosync")
     yield Step(HAS_KEY, "corosync.authkey_managed", "corosync.authkey_plan")
     yield _once(

@@ -6,27 +6,32 @@ from pathlib import Path
 
 from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError
+from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
+from kvmha.disks import system_scsi as scsi
 from kvmha.disks.sources import device_sizes
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.devices import storage_disks
+
+_USABLE = ("", "running", "live")  # the state of a path: without one, of SCSI, of NVMe
+_CHECK_PATHS = "check that all paths are up: multipath -ll"
 
 
 def plan(spec: ClusterSpec) -> Plan:
-    """Return the SCSI disks of VMs that are smaller here than the pillar says."""
-    return Plan(
-        tuple(
-            Change(
-                Action.RUN,
-                f"disk:{path}",
-                None,
-                f"rescan to detect the new size of {values.size(size)}",
-            )
-            for path, size in _too_small(spec).items()
+    """Return the disks that are smaller here than the array, or for a VM the pillar, says."""
+    changes = (
+        Change(
+            Action.RUN,
+            f"disk:{path}",
+            None,
+            f"rescan to detect the new size of {values.size(size)}",
         )
+        for path, size in _too_small(spec).items()
     )
+    return Plan(tuple(changes))
 
 
 def apply(runner: Runner, spec: ClusterSpec) -> None:
@@ -34,12 +39,9 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
     for path, wanted in _too_small(spec).items():
         for trigger in _triggers(path):
             files.set_value(trigger, "1")
-        if (files.read(_folder(path) / "dm/uuid") or "").startswith("mpath-"):
-            name = (files.read(_folder(path) / "dm/name") or "").strip()
-            runner.run(
-                ["multipathd", "resize", "map", name],
-                hint="check that all paths are up: multipath -ll",
-            )
+        if _is_map(path):
+            name = _value(_folder(path) / "dm/name")
+            runner.run(["multipathd", "resize", "map", name], hint=_CHECK_PATHS)
         if (size := disk_io.size(path)) < wanted:
             text = f"{path} is {values.size(size)}, expected {values.size(wanted)}"
             raise KvmhaError(
@@ -47,17 +49,60 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
             )
 
 
+def foreseen_size(path: str) -> int:
+    """Return the bytes of a disk after ``apply``. multipathd resizes a map only with all paths."""
+    offered = _offered(path) if all(map(_is_usable, _paths(path))) else 0
+    return max(_size(_folder(path)), offered)
+
+
+def obstacle(path: str) -> str:
+    """Return why an enlarged disk cannot be rescanned now, or nothing."""
+    if _offered(path) <= foreseen_size(path):
+        return ""
+    return f"{path} was enlarged, but a path to it is down (hint: {_CHECK_PATHS})"
+
+
 def _too_small(spec: ClusterSpec) -> dict[str, int]:
-    return {
-        path: size
-        for path, size in device_sizes(spec).items()
-        if identity.number(path) and _triggers(path) and disk_io.size(path) < size
-    }
+    wanted = {path: size for path, size in device_sizes(spec).items() if _triggers(path)}
+    wanted |= {path: foreseen_size(path) for path in storage_disks(spec)}
+    return {path: size for path, size in wanted.items() if _size(_folder(path)) < size}
+
+
+@once_per_look
+def _offered(path: str) -> int:
+    """Return the bytes of a LUN on its array; 0 if unknown. Only SCSI keeps an old size."""
+    for device in filter(_is_usable, _paths(path)):
+        if not (device / "device/rescan").exists():
+            return _size(device)
+        if size := scsi.capacity(f"/dev/{device.resolve().name}"):
+            return size
+    return 0
 
 
 def _triggers(path: str) -> list[Path]:
-    devices = [_folder(path), *_folder(path).glob("slaves/*")]
-    return [device / "device/rescan" for device in devices if (device / "device/rescan").exists()]
+    return [it / "device/rescan" for it in _paths(path) if (it / "device/rescan").exists()]
+
+
+def _paths(path: str) -> list[Path]:
+    """Return the folders in sysfs of a multipath map's paths, or else of the device itself."""
+    return sorted(_folder(path).glob("slaves/*")) if _is_map(path) else [_folder(path)]
+
+
+def _is_map(path: str) -> bool:
+    return _value(_folder(path) / "dm/uuid").startswith("mpath-")
+
+
+def _is_usable(device: Path) -> bool:
+    return _value(device / "device/state") in _USABLE
+
+
+def _size(device: Path) -> int:
+    """Return 0 for a disk that is missing."""
+    return int(_value(device / "size") or 0) * values.SECTOR
+
+
+def _value(file: Path) -> str:
+    return (files.read(file) or "").strip()
 
 
 def _folder(path: str) -> Path:

@@ -33,3 +33,9 @@ def paths(spec: ClusterSpec) -> list[str]:
     """
     made = {volumes.path(volume.name) for volume in volumes.volumes(spec)}
     return list(dict.fromkeys(path for _, path in devices(spec) if path not in made))
+
+
+def storage_disks(spec: ClusterSpec) -> list[str]:
+    """Return the devices of the volume groups and filesystems, which grow with them."""
+    of_groups = [device for group in spec.storage.volume_groups for device in group.devices]
+    return of_groups + [filesystem.device for filesystem in spec.storage.filesystems]

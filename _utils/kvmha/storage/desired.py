@@ -15,7 +15,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.storage.schema import Filesystem
 
-_RESERVED = values.MIB
+RESERVED = values.MIB
 BLOCK = 4096
 
 
@@ -142,4 +142,4 @@ def refuse_small(filesystem: Filesystem, size: int, least: int, way_out: str = "
 
 def usable(size: int) -> int:
     """Return the bytes of a disk of ``size`` that the filesystem may take."""
-    return (size - _RESERVED) // BLOCK * BLOCK
+    return (size - RESERVED) // BLOCK * BLOCK

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypeVar
 
+from kvmha.core.consent import NO_NOTE, Note
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
@@ -15,6 +17,7 @@ from kvmha.disks import system_owners as disk_owners
 from kvmha.host import system as host
 from kvmha.spec.storage_part import HasStorage
 from kvmha.storage import desired as storage_desired
+from kvmha.storage.gfs2 import format as gfs2_format
 from kvmha.storage.schema import Filesystem
 
 Volume = TypeVar("Volume")
@@ -80,10 +83,18 @@ def observe(runner: Runner, device: str) -> storage_desired.ObservedDisk:
     return storage_desired.ObservedDisk(
         signatures=blockdev.probe(runner, device),
         size=disk_io.size(device),
-        note=blockdev.read_note(device),
+        note=_note(device),
         in_use=blockdev.in_use(device),
         stamp=partial(blockdev.stamp, device),
     )
+
+
+def _note(device: str) -> Note:
+    """A GFS2 that has grown covers the place of the note, and a guest may have written there."""
+    with suppress(ValueError):
+        if gfs2_format.end(partial(disk_io.read, device)) > blockdev.note_offset(device):
+            return NO_NOTE
+    return blockdev.read_note(device)
 
 
 def carry_out(

@@ -237,7 +237,6 @@ def test_a_disk_that_comes_with_the_login_is_a_note_and_after_it_an_error(spec, 
 @pytest.mark.parametrize(
     ("key", "value", "text"),
     [
-        ("size", 1 << 30, "ha-host3: 1073741824 (bytes)"),
         ("serial", "s2", "ha-host3: s2 (serial numbers)"),
         ("wwid", "36001", "ha-host3: 36001 (WWIDs)"),
     ],
@@ -249,6 +248,14 @@ def test_a_disk_that_is_another_on_one_node_is_told_once_with_all_values(
     (problem,) = texts(disks.check_disks(spec, hosts(seen)))
     assert problem.startswith(f"{STORE} is not the same disk on all nodes: ha-host1: ")
     assert text in problem
+
+
+def test_two_sizes_are_an_enlarged_lun_only_if_all_hosts_identify_it(spec, seen):
+    seen["ha-host3"]["devices"][STORE]["size"] = 1 << 30
+    assert not list(disks.check_disks(spec, hosts(seen)))
+    seen["ha-host3"]["devices"][STORE] |= {"wwid": "", "serial": ""}
+    (problem,) = texts(disks.check_disks(spec, hosts(seen)))
+    assert "ha-host3: 1073741824 (bytes)" in problem
 
 
 def test_one_disk_under_two_names_is_told(spec, seen):

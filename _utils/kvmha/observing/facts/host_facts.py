@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kvmha.observing.facts.aspects import Disk
+from kvmha.storage.growth.desired import Layer
 
 
 @dataclass(frozen=True)
@@ -40,6 +41,7 @@ class HostFacts(HostDisks):
     notes: tuple[str, ...] = ()
     path_problems: tuple[str, ...] = ()
     path_notes: tuple[str, ...] = ()
+    layers: tuple[Layer, ...] = ()  # with the sizes that a deployment would give their devices
     # Only with SBD:
     watchdog: bool = False
     watchdog_device: str = ""

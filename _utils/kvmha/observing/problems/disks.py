@@ -11,7 +11,7 @@ from kvmha.fencing.schema import LOST
 from kvmha.observing.facts.host_facts import HostDisks
 from kvmha.observing.problems.grouping import by_node
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import paths
+from kvmha.spec.devices import paths, storage_disks
 
 
 def check_disks(
@@ -36,7 +36,10 @@ def check_disks(
                 yield Problem(node, f"{path} is not a block device", code="DISK_MISSING")
         blocks = {node: view for node, view in views.items() if view.kind == "block"}
         sizes = {node: view.size for node, view in blocks.items()}
-        if not sizes or not min(sizes.values()) < growing.get(path, 0) <= max(sizes.values()):
+        names = {view.wwid or view.serial for view in blocks.values()}
+        is_enlarged = path in storage_disks(spec) and len(names) == 1 and all(names)
+        is_due = sizes and min(sizes.values()) < growing.get(path, 0) <= max(sizes.values())
+        if not (is_enlarged or is_due):
             yield from _different(path, sizes, "bytes")
         serials = {node: view.serial for node, view in blocks.items() if view.serial}
         wwids = {node: view.wwid for node, view in blocks.items() if view.wwid}

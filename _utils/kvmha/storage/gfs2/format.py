@@ -15,9 +15,12 @@ SUPERBLOCK = 64 * 1024
 LENGTH = 4096
 _MAGIC = 0x01161970
 _SB, _DINODE = 1, 4
+_HIGHEST = 10
 _BLOCK_SIZE, _MASTER = 36, 56
 _PROTOCOL, _TABLE, _UUID = 96, 160, 256
 _ENTRIES, _HEADER, _DIRENT = 148, 232, 40
+_FILE_SIZE, _HEIGHT, _META_HEADER = 56, 138, 24
+_RINDEX_ENTRY, _DATA_START, _DATA_BLOCKS = 96, 16, 24
 
 # Bytes of the disk: offset, length -> data.
 Reader = Callable[[int, int], bytes]
@@ -40,14 +43,9 @@ def read(reader: Reader) -> Volume | None:
     two that every folder has. Raises ValueError when the master folder cannot be read.
     """
     sb = reader(SUPERBLOCK, LENGTH)
-    if len(sb) < LENGTH or struct.unpack_from(">II", sb) != (_MAGIC, _SB):
+    if not _is_superblock(sb):
         return None
-    (size,) = struct.unpack_from(">I", sb, _BLOCK_SIZE)
-    (master,) = struct.unpack_from(">Q", sb, _MASTER)
-    if size not in (512, 1024, 2048, 4096):
-        raise ValueError(f"the GFS2 superblock has an invalid block size of {size} bytes")
-    jindex = _entry(_inode(reader, master, size), b"jindex")
-    (entries,) = struct.unpack_from(">I", _inode(reader, jindex, size), _ENTRIES)
+    (entries,) = struct.unpack_from(">I", _system_inode(reader, sb, b"jindex"), _ENTRIES)
     return Volume(
         protocol=_text(sb, _PROTOCOL),
         table=_text(sb, _TABLE),
@@ -56,11 +54,59 @@ def read(reader: Reader) -> Volume | None:
     )
 
 
-def _inode(reader: Reader, block: int, size: int) -> bytes:
+def end(reader: Reader) -> int:
+    """Return the byte at which the last resource group ends; raise ValueError if it is unreadable.
+
+    The superblock has no size: the file ``rindex`` lists the groups in order.
+    """
+    sb = reader(SUPERBLOCK, LENGTH)
+    if not _is_superblock(sb):
+        raise ValueError("the GFS2 superblock is missing")
+    rindex = _system_inode(reader, sb, b"rindex")
+    last = (_number(rindex, _FILE_SIZE, 8) // _RINDEX_ENTRY - 1) * _RINDEX_ENTRY
+    start = _number_in_file(reader, rindex, last + _DATA_START, 8)
+    return (start + _number_in_file(reader, rindex, last + _DATA_BLOCKS, 4)) * len(rindex)
+
+
+def _is_superblock(sb: bytes) -> bool:
+    return len(sb) >= LENGTH and struct.unpack_from(">II", sb) == (_MAGIC, _SB)
+
+
+def _system_inode(reader: Reader, sb: bytes, name: bytes) -> bytes:
+    """Return the block with the inode of ``name`` in the master folder."""
+    size = _number(sb, _BLOCK_SIZE, 4)
+    if size not in (512, 1024, 2048, 4096):
+        raise ValueError(f"the GFS2 superblock has an invalid block size of {size} bytes")
+    master = _inode(reader, _number(sb, _MASTER, 8), size)
+    return _inode(reader, _entry(master, name), size)
+
+
+def _number_in_file(reader: Reader, inode: bytes, at: int, length: int) -> int:
+    """Follow the tree of block pointers; a file without height has its data in the inode."""
+    size, data, height = len(inode), inode[_HEADER:], _number(inode, _HEIGHT, 2)
+    if height > _HIGHEST:
+        raise ValueError(f"a GFS2 system file has an invalid height of {height}")
+    for level in reversed(range(height)):
+        index, at = divmod(at, size * ((size - _META_HEADER) // 8) ** level)
+        data = _block(reader, _number(data, 8 * index, 8), size)[_META_HEADER if level else 0 :]
+    return _number(data, at, length)
+
+
+def _number(data: bytes, at: int, length: int) -> int:
+    if not 0 <= at <= len(data) - length:
+        raise ValueError("a GFS2 system file is incomplete")
+    return int.from_bytes(data[at : at + length], "big")
+
+
+def _block(reader: Reader, block: int, size: int) -> bytes:
     # A disk is read in pages.
     start = block * size
     page = start // LENGTH * LENGTH
-    data = reader(page, LENGTH)[start - page : start - page + size]
+    return reader(page, LENGTH)[start - page : start - page + size]
+
+
+def _inode(reader: Reader, block: int, size: int) -> bytes:
+    data = _block(reader, block, size)
     if len(data) < size or struct.unpack_from(">II", data) != (_MAGIC, _DINODE):
         raise ValueError(f"GFS2 block {block} does not contain an inode")
     return data

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from kvmha.core import consent, values
 from kvmha.core.consent import Signature, Stamp
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import path
@@ -286,7 +286,7 @@ def _refuse_above_free(desired: LogicalVolume, group: Group | None, more: int) -
         raise KvmhaError(
             f"{desired.name} needs {values.size(more)} more, but {group.name} has only "
             f"{values.size(group.free)} free",
-            hint="add a disk to the group, or specify a smaller size",
+            hint=f"add a disk to the group, specify a smaller size, or enlarge a LUN and {DEPLOY}",
         )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -24,6 +25,7 @@ from kvmha.resources.lvm import identity, resources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.storage_part import HasStorage
 from kvmha.spec.volumes import path, volumes
+from kvmha.storage.growth.system_layers import physical_volumes
 from kvmha.storage.lvm import desired as lvm_desired
 from kvmha.storage.lvm import format_report as lvm_report
 from kvmha.storage.lvm.format_report import Report
@@ -100,10 +102,19 @@ def apply_group(runner: Runner, spec: ClusterSpec, name: str, expect: str | None
     return plan
 
 
-def plan_volume(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
-    """Return what is needed for the volume ``vg/lv`` to be there in its size."""
+def resize_physical_volume(runner: Runner, spec: ClusterSpec, name: str, device: str) -> None:
+    """Give the group ``name`` all of its enlarged ``device``. Every node must see that size."""
+    start_locks(runner, spec, name)
+    _change(runner, ["pvresize", os.path.realpath(device)])
+
+
+def plan_volume(runner: Runner, spec: ClusterSpec, name: str, *, foreseen: bool = True) -> Plan:
+    """Return what is needed for the volume ``vg/lv`` to be there in its size.
+
+    ``foreseen`` counts on the room of enlarged disks, which a deployment adds first.
+    """
     desired = volume(spec, name)
-    group = foresee(runner).group(desired.group.name)
+    group = _group_of(runner, foresee(runner), desired, foreseen=foreseen)
     elsewhere = ""
     if lvm_desired.grows(desired, group) and lvm_desired.is_idle(desired, group):
         elsewhere = ", ".join(_active_on(runner, desired))
@@ -119,7 +130,7 @@ def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | Non
     is raised. Raises StalePlan.
     """
     desired = volume(spec, name)
-    plan = plan_volume(runner, spec, name)
+    plan = plan_volume(runner, spec, name, foreseen=False)
     plan.refuse_stale(expect)
     for change in plan.changes:
         start_locks(runner, spec, desired.group.name)
@@ -151,12 +162,12 @@ def refuse_written(runner: Runner, device: str, name: str) -> None:
 
 def plan_held(runner: Runner, spec: ClusterSpec) -> Plan:
     """Return what this node must do for the volumes it has active to have their size here."""
-    return Plan.joined(plan for _, plan in _held_plans(runner, spec))
+    return Plan.joined(plan for _, plan in _held_plans(runner, spec, foreseen=True))
 
 
 def apply_held(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> Plan:
     """Let exclusive volumes of this node grow, and refresh shared ones. Raises StalePlan."""
-    listed = _held_plans(runner, spec)
+    listed = _held_plans(runner, spec, foreseen=False)
     joined = Plan.joined(plan for _, plan in listed)
     joined.refuse_stale(expect)
     for desired, plan in listed:
@@ -294,12 +305,26 @@ def _volume_status(
     }
 
 
-def _held_plans(runner: Runner, spec: ClusterSpec) -> list[tuple[LogicalVolume, Plan]]:
-    report = foresee(runner)
+def _group_of(
+    runner: Runner, report: Report, desired: LogicalVolume, *, foreseen: bool
+) -> lvm_report.Group | None:
+    """Return the group of a volume; its disks are measured only if it lacks room."""
+    group = report.group(desired.group.name)
+    if group is None or not foreseen:
+        return group
+    existing = group.volume(desired.volume.name)
+    if desired.volume.size <= group.free + (existing.size if existing else 0):
+        return group
+    disks = physical_volumes(runner, desired.group, foreseen=True)
+    return replace(group, free=group.free + sum(disk.gain for disk in disks))
+
+
+def _held_plans(
+    runner: Runner, spec: ClusterSpec, *, foreseen: bool
+) -> list[tuple[LogicalVolume, Plan]]:
+    group_of = partial(_group_of, runner, foresee(runner), foreseen=foreseen)
     lvs = [lv for lv in volumes(spec) if lv.present]
-    return [
-        (lv, lvm_desired.plan_held(lv, report.group(lv.group.name), disk_io.size)) for lv in lvs
-    ]
+    return [(lv, lvm_desired.plan_held(lv, group_of(lv), disk_io.size)) for lv in lvs]
 
 
 def _disks(

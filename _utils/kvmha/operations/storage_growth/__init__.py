@@ -1,0 +1,1 @@
+"""The steps of a deployment that grow physical volumes and filesystems."""

@@ -1,0 +1,45 @@
+"""Physical volumes and filesystems grow on one host, once all hosts see their larger device."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
+from kvmha.jobs.system_nodes import Nodes
+from kvmha.observing.facts.host_facts import HostFacts
+from kvmha.operations.storage_growth import system_node
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Growth, growth
+
+
+def of_facts(cluster: ClusterSpec, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
+    """Return the plan for a preview, which counts on the rescans that come before."""
+    seen = {name: host.layers for name, host in hosts.items()}
+    return growth(kind, [node.name for node in cluster.nodes], seen).plan
+
+
+def plan(master: Master, kind: str) -> dict[str, Any]:
+    """Return the plan by the sizes that the hosts see now."""
+    return _growth(master, kind).plan.to_dict()
+
+
+def apply(master: Master, kind: str, expect: str | None = None) -> dict[str, Any]:
+    """Ask all hosts again, and do what ``plan`` says."""
+    todo = _growth(master, kind)
+    todo.plan.refuse_stale(expect)
+    for host, layer in todo.work:
+        master.progress(f"  {host} grows {layer.title}")
+        Nodes.of(master, *master.cluster(None)).ask_each([host], system_node.grow, layer)
+    return todo.plan.to_dict()
+
+
+def _growth(master: Master, kind: str) -> Growth:
+    if kind not in (FILESYSTEM, PHYSICAL_VOLUME):
+        raise KvmhaError(f"unknown kind {kind!r}", hint=f"use {FILESYSTEM} or {PHYSICAL_VOLUME}")
+    pillar, cluster = master.cluster(None)
+    nodes = Nodes.of(master, pillar, cluster)
+    seen = nodes.ask_each(master.in_service(cluster), system_node.layers)
+    return growth(kind, [node.name for node in cluster.nodes], seen)

@@ -1,0 +1,58 @@
+"""A host's part in growing a physical volume or a mounted filesystem."""
+
+from __future__ import annotations
+
+import os
+
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import DEPLOY
+from kvmha.core.wait import eventually
+from kvmha.storage import system as storage
+from kvmha.storage.growth import system_layers
+from kvmha.storage.growth.desired import PHYSICAL_VOLUME, Layer
+from kvmha.storage.lvm import system as lvm
+from kvmha.storage.schema import Filesystem
+
+_LONGEST = 3600.0  # seconds
+_WRITEBACK = 120.0  # seconds: GFS2 has its new size in the journal before it is in its place
+
+
+@looks
+def layers(here: NodeContext) -> list[Layer]:
+    """Return the physical volumes and filesystems, with the sizes that the kernel has now."""
+    return system_layers.observe(here.runner, here.cluster)
+
+
+@acts
+def grow(here: NodeContext, layer: Layer) -> None:
+    """Grow ``layer``, unless it has changed since all hosts agreed on the size of its device."""
+    if layer not in layers(here):
+        raise KvmhaError(f"{layer.title} has changed meanwhile", hint=f"{DEPLOY} again")
+    if layer.kind == PHYSICAL_VOLUME:
+        lvm.resize_physical_volume(here.runner, here.cluster, layer.group, layer.device)
+        return
+    command = _command(here, storage.filesystem(here.cluster, layer.name), layer.possible)
+    hint = f"see the kernel log of {here.node}; {DEPLOY} continues"
+    done = here.runner.run(command, timeout=_LONGEST, hint=hint)
+
+    def unfinished() -> str:  # gfs2_grow reports some failures with the status 0
+        if not any(it.gain for it in layers(here) if it.title == layer.title):
+            return ""
+        return f"{command[0]} has not grown {layer.title}: {done.stderr.strip()} (hint: {hint})"
+
+    eventually(unfinished, timeout=_WRITEBACK, interval=2)
+
+
+def _command(here: NodeContext, filesystem: Filesystem, size: int) -> list[str]:
+    """Return the command that grows ``filesystem`` to ``size`` bytes; GFS2 takes all there is."""
+    device, mount = os.path.realpath(filesystem.device), filesystem.mount
+    blocks = str(size // system_layers.geometry_of(here.runner, filesystem).block)
+    match filesystem.type:
+        case "ocfs2":
+            return ["tunefs.ocfs2", "-S", device, blocks]
+        case "gfs2":
+            return ["gfs2_grow", mount]
+        case "xfs":
+            return ["xfs_growfs", "-D", blocks, mount]
+    return ["resize2fs", device, blocks]
