@@ -139,6 +139,7 @@ def _storage(spec: ClusterSpec) -> _Rows:
             "Filesystems that left the pillar are unmounted",
             "kvmha_maintenance.filesystems_removed",
         ),
+        _growth("Physical volumes fill their disks", "pv", bool(spec.storage.volume_groups)),
         NodeSls(
             "Shared filesystems are in the cluster",
             "storage",
@@ -156,7 +157,14 @@ def _storage(spec: ClusterSpec) -> _Rows:
         _gate(
             "Shared filesystems are mounted everywhere", "storage", "storage", is_foreseen=is_empty
         ),
+        _growth("Filesystems fill their devices", "filesystem", bool(spec.storage.filesystems)),
     )
+
+
+def _growth(name: str, kind: str, is_used: bool) -> MasterStep:
+    """Growth cannot be undone, so it runs only if the plan has shown some."""
+    state = "kvmha_maintenance.storage_grown"
+    return MasterStep(name, state, {"kind": kind}, is_used=is_used, is_foreseen=True)
 
 
 def _vms(spec: ClusterSpec) -> _Rows:

@@ -46,6 +46,7 @@ from kvmha.operations.cluster_wide import system_master as cluster_wide_master
 from kvmha.operations.filesystem_removal import system_master as filesystem_removal
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.rolling_restart import system_master as restart
+from kvmha.operations.storage_growth import system_master as growth
 from kvmha.salt_adapter.master_pillar import doubtful
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
@@ -301,6 +302,9 @@ class _MasterSteps:
         for row in rows(self.job.cluster):
             if isinstance(row, NodeSls):
                 yield from ((step.id, of_nodes[step.id]) for step in row.steps if step.function)
+            elif row.state == "kvmha_maintenance.storage_grown":
+                grown = partial(growth.of_facts, self.job.cluster, self.planned, **row.options)
+                yield row.id, self._part(grown)
             elif part := self._plan(row.state, of_nodes.get(row.id, Part({}))):
                 yield row.id, part
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass, field
 from typing import Any, cast
 
 from kvmha import __version__
@@ -26,6 +26,7 @@ from kvmha.host.platforms import Platform
 from kvmha.host.system import unwritable
 from kvmha.host.system_homes import housed
 from kvmha.host.system_kernel import dlm_tcp_takes_links
+from kvmha.host.system_room import after_growth
 from kvmha.observing.facts import system_host
 from kvmha.observing.facts.aspects import USUAL, known
 from kvmha.observing.facts.leader import seen_by
@@ -37,6 +38,7 @@ from kvmha.pillar.system_salt import renew
 from kvmha.salt_adapter.modules import at_work, is_refusal
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_platform
+from kvmha.storage.growth import system_layers
 from kvmha.storage.multipath import system_paths
 from kvmha.vms import system_leftovers
 from kvmha.vms.domain import system_offers, system_vlans
@@ -85,7 +87,10 @@ def _report(
     together = _or_error(lambda: salt["kvmha_cluster_wide.plan"](document)) if is_first else {}
     gone = missing_disks(cluster, facts) | cluster_wide.disks(together)
     frozen = cluster_plan.frozen(cluster, observed)
-    planner = StepPlanner(salt, document, cluster, gone, frozen)
+    layers = [] if frozen else system_layers.observe(here.runner, cluster, foreseen=True)
+    planner = StepPlanner(
+        salt, document, cluster, gone, frozen, system_layers.gains(cluster, layers)
+    )
     # The running VMs were compared with the pillar just now.
     are_current = (restarts := known(observed.restarts)) and not restarts.pending
     plans = [
@@ -110,6 +115,7 @@ def _report(
         "busy": busy,
         "cluster_wide": together,
         "kept": kept,
+        "layers": [asdict(layer) for layer in layers],
         "notes": notes,
         "node": observed.to_dict(),
         "is_able": is_able,
@@ -193,6 +199,7 @@ class StepPlanner:
     cluster: ClusterSpec
     gone: Collection[str]
     frozen: Collection[str]
+    gains: Mapping[str, int] = field(default_factory=dict)  # of filesystems that grow first
 
     def plan(self, step: Step) -> dict[str, Any]:
         """Return the plan of ``step``, or why there is none: ``later`` or ``error``."""
@@ -201,7 +208,8 @@ class StepPlanner:
         if missing:
             return {"later": f"the contents of {', '.join(sorted(missing))}"}
         try:
-            planned = dict(self.salt[step.function](spec=self.document, **step.arguments))
+            with after_growth(self.gains):
+                planned = dict(self.salt[step.function](spec=self.document, **step.arguments))
             return (
                 self._of_vm(step.arguments["vm"], planned) if step.function == DOMAIN else planned
             )

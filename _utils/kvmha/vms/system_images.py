@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, BinaryIO
 
 from kvmha.core import files, values
+from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
@@ -220,7 +221,7 @@ def _require_room(runner: Runner, source: _Source, target: Path) -> None:
         needed = sum(len(block) for block in blocks if not _ZEROS.startswith(block))
     else:
         needed = measure(runner, Readable(_options(source), (source.stream.fileno(),)))
-    hint = "free some space, grow the filesystem, or put the disk on another one"
+    hint = f"free some space, put the disk elsewhere, or {GROW}"
     room.require([(target, needed)], what, hint)
 
 

@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 
 from kvmha.core import files, records, values
+from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
@@ -86,7 +87,7 @@ def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
 def require_room(spec: ClusterSpec) -> None:
     """Raise Refused unless the copies of all VMs fit, whichever nodes make them."""
     try:
-        hint = "free some space, grow the filesystem, or change fewer disks at once"
+        hint = f"free some space, change fewer disks at once, or {GROW}"
         room.require(_needs(spec), "copying the disks", hint)
     except room.NoRoom as error:
         raise Refused(str(error)) from None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterator
 
+from kvmha.core.allowance import GROW
 from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.core.printable import short
@@ -126,7 +127,7 @@ def _used(status: Status) -> dict[str, float]:
 
 
 def _space(mount: str, share: float, code: str) -> Problem:
-    hint = "free some space or grow it: a VM pauses when its disk image cannot grow"
+    hint = f"a VM pauses when its disk image cannot grow; free some space, or {GROW}"
     return Problem("", f"filesystem {mount} is {share:.0%} full", hint, code)
 
 

@@ -15,6 +15,7 @@ from kvmha.core.values import MIB
 from kvmha.disks import sources as disk_sources
 from kvmha.host import system as host
 from kvmha.host import system_homes as homes
+from kvmha.host import system_room as room
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
@@ -199,6 +200,9 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
         new = guard.before_packages(domain_format.parse(text), old)
         plan = replace(plan, advice=(*plan.advice, *guard.check_usb_ids(new, old)))
         _require_startable(runner, minion, cluster, vm, new, old=old)
+    for disk in domain_disks.file_disks(vm) if observed.mounted else ():
+        if disk.file not in observed.images:  # it is thin; a source is measured once it is fetched
+            room.require([(disk_sources.path_of(cluster, vm, disk), 0)], f"a new disk of {vm.name}")
     here = (plan or live) and observed.xml is not None and _runs_here(runner, vm)
     if not here or observed.xml is None:
         if live and observed.xml is not None:
