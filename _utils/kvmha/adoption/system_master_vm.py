@@ -8,7 +8,7 @@ from typing import Any
 
 from kvmha.adoption import system_node_vm as node_vm
 from kvmha.adoption.system_master_survey import examined, require_filesystem
-from kvmha.adoption.system_node_steps import plan_resource, take
+from kvmha.adoption.system_node_steps import rehearse, take
 from kvmha.adoption.verdict import Candidate, judge
 from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
@@ -77,20 +77,20 @@ def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "")
         f"{out} is in maintenance, without the shared storage (hint: {end_command(out)})"
         for out in job.snapshot.out_of_service
     ]
-    reasons = list(_of_pacemaker(job, verdict)) if isinstance(verdict, adopt.Case) else verdict
+    reasons = list(_of_cluster(job, verdict)) if isinstance(verdict, adopt.Case) else verdict
     if isinstance(verdict, adopt.Case) and not reasons:
         return verdict
     raise Refused("\n  ".join([f"{name} is not adopted:", *(absent or reasons)]))
 
 
-def _of_pacemaker(job: Job, case: adopt.Case) -> Iterator[str]:
+def _of_cluster(job: Job, case: adopt.Case) -> Iterator[str]:
     """Yield why the cluster could not take the VM. After hours of copying, that is too late."""
     vm, host = case.vm.name, case.host
     mount = job.cluster.folder_of(case.vm).rpartition("/")[0]
     if case.todo and not job.snapshot.node(host).has_mounted(mount):
         yield f"{host} has not mounted {mount} (hint: {DEPLOY})"
-    elif "resource" in adopt.steps_of(case.todo):
-        todo = job.ask(host, plan_resource, vm, case.snippet)
+    elif "resource" in (steps := adopt.steps_of(case.todo)):
+        todo = job.ask(host, rehearse, vm, case.snippet, steps)
         hint = "salt-run kvmha.status; free some memory with kvmha.move_vm"
         _, hosts = todo.placement.get(f"vm-{vm}", ((), (host,)))
         if others := sorted({*todo.interrupted} - {vm}):

@@ -30,6 +30,9 @@ from kvmha.vms.adopt.system_copy import Transfer
 from kvmha.vms.adopt.system_originals import Originals
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.system_guard import require_accepted
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.system_claims import refuse_taken
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import ADOPTION
 
@@ -66,12 +69,20 @@ def take(
 
 def write_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> str:
     """Write the domain XML, merged with ``item``, to the VM's filesystem; return its path."""
+    path, root = _checked_xml(here, vm, item)
+    files.write(path, domain.render(root), mode=0o600)
+    return path
+
+
+def _checked_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> tuple[str, domain.Element]:
     cluster = load(with_passwords(_with_item(here, item), here.minion.pillar))
     vm_spec = domain_desired.find(cluster, vm)
     path = domain_desired.xml_path(cluster, vm_spec)
     root = domain.parse(adopt_system.xml(here.runner, vm, inactive=True, secrets=True))
-    files.write(path, domain.render(adopt.adopted_xml(cluster, vm_spec, root)), mode=0o600)
-    return path
+    new = adopt.adopted_xml(cluster, vm_spec, root)
+    refuse_taken(cluster, vm_spec, new, None)
+    require_accepted(Libvirt(here.runner), new, None, f"virsh edit {vm}, or correct its entry")
+    return path, new
 
 
 def add_resource(
@@ -86,8 +97,10 @@ def add_resource(
 
 
 @looks
-def plan_resource(here: NodeContext, vm: str, item: dict[str, Any]) -> Plan:
-    """Return what Pacemaker would do with the VM's resource, if the VM were off."""
+def rehearse(here: NodeContext, vm: str, item: dict[str, Any], steps: Sequence[str]) -> Plan:
+    """Raise the errors that ``steps`` would meet; return Pacemaker's plan, were the VM off."""
+    if "xml" in steps:
+        _checked_xml(here, vm, item)
     return resources.plan(here.runner, _resource(here, vm, item))
 
 

@@ -53,7 +53,7 @@ class Nodes(StandinMinions):
             fits = {vm: {"needs": it, "found": {}} for vm, it in asked["question"]["needs"].items()}
             cpu = HostCpu((), (), "", ())
             return {"memory": 0, "huge_pages": {}, "fits": fits, "cpus": {"kvm": cpu}}
-        if step == "plan_resource":
+        if step == "rehearse":
             return Plan(placement={"vm-old1": ((), (self.best_host,))})
         assert (step, name, asked["vm"]) == ("take", HOST, "old1")
         for part in asked["steps"]:

@@ -26,6 +26,7 @@ from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_folder as folders
 from kvmha.vms import system_images as images
 from kvmha.vms import system_places as places
+from kvmha.vms.adopt import system_pending
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.domain import desired_hardware, system_live, system_offers, system_vlans
@@ -123,6 +124,7 @@ def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
     if Path(domain.xml_path(cluster, vm)).exists():
         _refuse_two_homes(cluster, vm)
         return
+    system_pending.refuse(cluster, vm)
     if catalogues.names(cluster, vm):
         raise Refused(
             f"{domain.xml_path(cluster, vm)} is missing, and a new one would skip the snapshots",
