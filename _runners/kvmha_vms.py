@@ -196,7 +196,7 @@ def rename_vm(name: str, confirm: str = "", test: bool = False, minion: str = ""
 
 @typed
 def tasks(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
-    """List backups, proofs, restores, imports, merges and disk moves. Changes nothing.
+    """List backups, proofs, restores, imports, adoptions, merges and moves. Changes nothing.
 
     Shows the progress or outcome of each VM's latest task of each kind, for at least 30 days.
     Returns a table, or structured data with ``--out=json`` and over salt-api.

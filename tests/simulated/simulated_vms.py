@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -15,10 +16,12 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.deployment import node_steps
 from kvmha.jobs import system_lock
+from kvmha.migration.offers import Fit, Offer
 from kvmha.operations.vm_rename import system_node as renames
 from kvmha.pillar.document import PLANNED
 from kvmha.resources import retries
 from kvmha.vms.domain.desired import find
+from kvmha.vms.domain.needs import Needs
 from kvmha.vms.system_names import Rename
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation, files_of, status_of
@@ -163,25 +166,31 @@ class NodeWithVms(Node):
         views = {path: {"there": False} for path in paths} | {path: known[path] for path in seen}
         return _REACH | {"paths": views}
 
-    def adoption__shut_down(self, vm: str, **_: Any) -> None:
-        self.cluster.shut_down(vm, self.host.name)
+    def migration__offer(self, question: Answer) -> Offer:
+        offer = super().migration__offer(question)
+        if "old1" not in question["needs"]:
+            return offer
+        return replace(offer, fits={"old1": Fit(Needs("kvm"), {})})
 
-    def adoption__write_xml(self, vm: str, **_: Any) -> str:
-        if _xml_path(vm) not in self.cluster.files:
-            self.cluster.files.append(_xml_path(vm))
-        return _xml_path(vm)
+    def adoption__rehearse(self, **_: Any) -> Plan:
+        return Plan()
 
-    def adoption__other_changes(self, vm: str) -> Plan:
-        return Plan.from_dict(real_modules.call(self, "kvmha_adopt.other_changes", vm))
-
-    def adoption__add_resource(self, vm: str, **kwargs: Any) -> tuple[Plan, Plan]:
-        done = real_modules.call(self, "kvmha_adopt.add_resource", vm, confirm=vm, **kwargs)
-        self.cluster.probe(vm)
-        self.cluster.react()
-        return Plan.from_dict(done), Plan.from_dict(done["left"])
-
-    def adoption__undefine(self, vm: str) -> None:
-        self.host.defined.remove(vm)
+    def adoption__take(self, vm: str, steps: list[str], **kwargs: Any) -> list[str]:
+        for step in steps:
+            if step == "shutdown":
+                self.cluster.shut_down(vm, self.host.name)
+            elif step == "xml" and _xml_path(vm) not in self.cluster.files:
+                self.cluster.files.append(_xml_path(vm))
+            elif step == "resource":
+                with real_modules.shared_storage(self):
+                    real_modules.call(self, "kvmha_adopt.add_resource", vm, confirm=vm, **kwargs)
+                self.cluster.probe(vm)
+                self.cluster.react()
+            elif step == "definition":
+                self.host.defined.remove(vm)
+            elif step == "managed":
+                real_modules.call(self, "kvmha_adopt.manage_resource", vm, confirm=vm)
+        return []
 
 
 def _as_raw(path: str) -> str:

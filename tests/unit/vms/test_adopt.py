@@ -8,9 +8,11 @@ import pytest
 import yaml
 
 from kvmha.adoption.verdict import Candidate, judge
-from kvmha.core import serialize
+from kvmha.core import files, serialize
+from kvmha.core.errors import Refused
 from kvmha.pillar import load
 from kvmha.vms.adopt import desired as adopt
+from kvmha.vms.adopt import system_pending as pending
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
@@ -67,6 +69,24 @@ def test_an_entry_with_other_disks_is_refused(example):
     disks = [{"file": "disk0.qcow2", "size": "10GiB"}]
     pillar["vms"].append({"name": "old1", "memory": "1GiB", "disks": disks})
     assert "disk vda is /srv/vmstore/old1/disk0.qcow2 in the pillar" in told(LIVE, pillar)
+
+
+def test_a_deployment_creates_no_vm_that_awaits_its_adoption(example, tmp_path, monkeypatch):
+    monkeypatch.setattr(pending, "DEFINITIONS", tmp_path)
+    pillar = example("lab")
+    pillar["storage"]["filesystems"][0]["mount"] = str(tmp_path)
+    spec = load(pillar)
+    vm, definition = spec.vms[0], tmp_path / "web1.xml"
+    definition.write_text(domain.render(build.build(spec, vm)))
+    pending.refuse(spec, vm)
+
+    definition.write_text(XML)
+    (problem,) = pending.problems(spec)
+    assert "old1.qcow2 (hint: adopt it first: salt-run kvmha.adopt_vm web1 test=True)" in problem
+    definition.unlink()
+    files.write(tmp_path / "web1/.adopting.json", "{}")
+    with pytest.raises(Refused, match="interrupted during its copy"):
+        pending.refuse(spec, vm)
 
 
 def test_after_an_adoption_the_pillar_wants_nothing_more(example):
