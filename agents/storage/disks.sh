@@ -82,6 +82,33 @@ has_shut_down() { # storage, device, mount point, type, options
     [[ ${answers[$3]} == bad ]]
 }
 
+# GFS2 also withdraws after a failed write, which no read of the disk needs to show.
+has_logged_io_error() { # name of a GFS2; since it was last mounted
+    local text lines line status=1
+    if ! text=$(call dmesg); then log "cannot read the kernel's log"; fi
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        case $line in
+            *":$1: Joined cluster"*) status=1 ;;
+            *":$1."*': fatal: I/O error'* | *":$1."*': Error '*' writing to '*) status=0 ;;
+        esac
+    done
+    return $status
+}
+
+# Decides once why a filesystem has shut down. Without a sign of a failing disk, it is damaged.
+find_cause() { # storage, type; sets its `cause` and `damaged`
+    if [[ ${cause[$1]} ]]; then return; fi
+    if [[ ${errs[$1]} || ${state[$1]} == lost ]]; then
+        cause[$1]=disk
+    elif [[ $2 == gfs2 ]] && has_logged_io_error "${1#fs-}"; then
+        cause[$1]=disk
+    else
+        cause[$1]=damage damaged[$1]=$now
+        enter damaged "$1 has shut down without a disk error: see kvmha.check_filesystem"
+    fi
+}
+
 note_silence() { # storage, its disk or filesystem
     if [[ $format == 1 && ${state[$1]} == lost ]]; then silent_before[$2]=${since[$1]}; fi
     silent[$2]=${silent_before[$2]:-$previous}
@@ -107,11 +134,12 @@ count_errors() { # disk
     fi
 }
 
-examine_disks() { # storage, disks; sets its `quiet`, `fails` and `hangs`
+examine_disks() { # storage, disks; sets its `quiet`, `fails`, `errs` and `hangs`
     local device
     for device in ${2//;/ }; do
         probe "$device" reads
         count_errors "$device"
+        if [[ ${last_error[$device]} ]]; then errs[$1]=1; fi
         case ${answers[$device]} in
             none) fails[$1]=1 hangs[$1]=1 ;;
             bad) fails[$1]=1 ;;
@@ -123,20 +151,26 @@ examine_disks() { # storage, disks; sets its `quiet`, `fails` and `hangs`
 }
 
 examine_holds() { # storage, mount points and volumes; sets its `held`, `quiet` and `fails`
-    local device path type options
+    local device path type options is_down=''
     for path in ${2//;/ }; do
         if [[ $path == /dev/* && -b $path ]]; then held[$1]=$path; fi
     done
     while read -r device path type options _; do
         if [[ ";$2;" != *";$path;"* ]]; then continue; fi
         held[$1]=$path
-        if has_shut_down "$1" "$device" "$path" "$type" "$options"; then
-            # A single mount whose disks respond can be unmounted.
-            if [[ ! ${quiet[$1]} && $type != ocfs2 && $type != gfs2 ]]; then unset "held[$1]"; fi
-            fails[$1]=1
-            note_silence "$1" "$path"
+        if ! has_shut_down "$1" "$device" "$path" "$type" "$options"; then continue; fi
+        is_down=1
+        find_cause "$1" "$type"
+        if [[ $type == ocfs2 || $type == gfs2 ]]; then
+            # After a fencing, the next host would meet the same damage.
+            if [[ ${damaged[$1]} ]]; then continue; fi
+        elif [[ ! ${quiet[$1]} ]]; then
+            unset "held[$1]" # a single mount whose disks respond can be unmounted
         fi
+        fails[$1]=1
+        note_silence "$1" "$path"
     done < /proc/$$/mounts
+    if [[ ! $is_down ]]; then unset "cause[$1]" "damaged[$1]"; fi
 }
 
 reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment

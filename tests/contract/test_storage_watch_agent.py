@@ -10,6 +10,9 @@ from tests.contract.watching_hosts import Hosts, released
 
 HOSTS = "abc"
 TWO_ARRAYS = {"fs-x": ["x"], "fs-y": ["y"]}
+JOINED = "[  359.12] gfs2: fsid=alpha:lun-db: Joined cluster. Now mounting FS (format 1802)...\n"
+WRITE_ERROR = "[  360.76] gfs2: fsid=alpha:lun-db.0: Error -5 writing to journal, jid=0\n"
+BAD_BLOCK = "[  363.89] gfs2: fsid=alpha:lun-db.0: fatal: invalid metadata block - bh = 4658\n"
 
 
 @pytest.fixture
@@ -58,15 +61,46 @@ def test_a_host_with_a_filesystem_on_the_lost_disk_asks_for_fencing_for_good(hos
     assert hosts.having("terminate") == ["b"]
 
 
-@pytest.mark.parametrize(
-    ("sound", "dead"), [("ocfs2 rw", ("ocfs2 ro", 0)), ("gfs2 rw", ("gfs2 rw", 1))]
-)
-def test_a_host_whose_filesystem_has_shut_down_asks_for_fencing(hosts, sound, dead):
+@pytest.mark.parametrize("dead", [("ocfs2 ro", 0), ("gfs2 rw", 1)])
+def test_a_host_whose_filesystem_has_shut_down_after_disk_errors_asks_for_fencing(hosts, dead):
     hosts.params["holds"] = "lun-db=/srv/db"
-    hosts.mount("a", sound)
+    hosts.fail("b")
+    hosts.wait(5)
+    hosts.heal("b")
     hosts.mount("b", *dead)
+    hosts.wait(45)
+    assert hosts.asking == ["b"]
+
+
+def test_so_does_one_whose_gfs2_has_withdrawn_after_a_failed_write(hosts):
+    hosts.params["holds"] = "lun-db=/srv/db"
+    (hosts.folder / "b/dmesg").write_text(JOINED + WRITE_ERROR)
+    hosts.mount("b", "gfs2 ro", 1)
     hosts.wait(40)
-    assert hosts.having("terminate") == ["b"]
+    assert hosts.asking == ["b"]
+
+
+@pytest.mark.parametrize("kind", ["ocfs2", "gfs2"])
+def test_damage_is_reported_and_gets_no_host_fenced(hosts, kind):
+    hosts.params["holds"] = "lun-db=/srv/db"
+    of_another = WRITE_ERROR.replace("lun-db", "other")
+    (hosts.folder / "b/dmesg").write_text(WRITE_ERROR + JOINED + of_another + BAD_BLOCK)
+    hosts.mount("b", f"{kind} ro", 1)
+    hosts.wait(50)
+    assert (hosts.asking, hosts.lost, hosts.unreachable("b")) == ([], [], ["damaged", "lun-db"])
+    assert hosts.text("attributes", "kvmha-storage@b").endswith(",damaged:lun-db\n")
+    hosts.mount("b", f"{kind} rw")
+    hosts.wait(5)
+    assert not hosts.unreachable("b")
+
+
+def test_a_host_with_damage_that_also_loses_the_disk_asks_for_fencing(hosts):
+    hosts.params["holds"] = "lun-db=/srv/db"
+    hosts.mount("b", "ocfs2 ro")
+    hosts.wait(10)
+    hosts.fail("b")
+    hosts.wait(45)
+    assert hosts.asking == ["b"]
 
 
 @pytest.mark.parametrize(("fault", "calm"), [(Hosts.hang, 5), (Hosts.fail, 30)])
@@ -254,6 +288,7 @@ def test_a_single_mount_that_has_shut_down_is_given_up_without_fencing(hosts, ki
         )
         hosts.wait(35)
         assert (hosts.lost, hosts.asking) == (["a"], [])
+        assert "damaged lun-db" in hosts.text("a", "storage/unreachable")
         hosts.mount("a", f"{kind} rw", errors=1, at=mount)  # as Linux 6.12 lists it
         hosts.wait(45)
         assert hosts.lost == ["a"]

@@ -32,6 +32,7 @@ crm_mon() { cat "$WORLD/crm_mon"; }
 cibadmin() { cat "$WORLD/cibadmin"; }
 corosync-quorumtool() { cat "$WORLD/quorumtool"; }
 corosync-cmapctl() { :; }
+dmesg() { cat "$KVMHA_RUN/dmesg" 2> /dev/null; }
 dd() {
     local disk=${1#if=}
     [[ ! -e $KVMHA_RUN/broken-dd ]] || return 126

@@ -71,9 +71,14 @@ def test_a_host_whose_filesystem_fails_is_reset(story, vm):
 
 
 @pytest.mark.disrupts(hosts=1, vms=["*"])
-def test_a_host_whose_gfs2_withdraws_is_fenced(story):
-    withdraw = "systemd-run sh -c 'echo 1 > /sys/fs/gfs2/alpha:gfs/withdraw'"
-    is_fenced(story, "gfs1", lambda host: story.lab.node(host).run(withdraw))
+def test_a_host_whose_gfs2_withdraws_after_a_short_disk_error_is_fenced(story):
+    def fail_until_it_withdraws(host):
+        story.lab.disk_fail(host, "gfs")
+        story.lab.node(host).run("systemd-run sh -c 'touch /srv/gfs; sync -f /srv/gfs'")
+        story.until(lambda: story.succeeds(host, "grep 1 /sys/fs/gfs2/alpha:gfs/withdraw"))
+        story.lab.disk_heal(host, "gfs")
+
+    is_fenced(story, "gfs1", fail_until_it_withdraws)
 
 
 def test_a_short_stall_of_one_host_disturbs_nothing(story):

@@ -102,7 +102,7 @@ ENTRIES = (
           _VM, _WATCHER, "a stop, a reconnected log", _AGAIN),
     Entry("file", "storage/state", "what the monitors have seen; the agent is started",
           _STORAGE, f"{_STORAGE}, kvmha-boot", "its stop", "Pacemaker restarts the agent"),
-    Entry("file", "storage/unreachable", "stalled and lost storage",
+    Entry("file", "storage/unreachable", "stalled, lost and damaged storage",
           _STORAGE, f"{_VM}, the status", "the storage's return", _AGAIN),
     Entry("file", "storage/stalls", "uptime of each storage's last stall on any host",
           _STORAGE, _VM, "its stop", "a guest that has just stalled may be restarted"),

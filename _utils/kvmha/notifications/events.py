@@ -17,6 +17,7 @@ FENCING, FAILOVER, VM_FAILED = "fencing", "failover", "vm_failed"
 QUORUM_LOST, STORAGE_LOST, STORAGE_FAILED = "quorum_lost", "storage_lost", "storage_failed"
 HOST_DOWN, BLACKOUT, BACKUP_FAILED = "host_down", "blackout", "backup_failed"
 FREEZE_FAILED, MAINTENANCE_MODE = "freeze_failed", "maintenance_mode"
+FILESYSTEM_DAMAGED = "filesystem_damaged"
 RESOLVED = "resolved"  # the end of any problem: no filter for the problem's kind matches it
 
 _RECOVERY = 300.0  # seconds for the VMs of a host to start elsewhere

@@ -11,6 +11,7 @@ from dataclasses import replace
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.events import (
     BLACKOUT,
+    FILESYSTEM_DAMAGED,
     HOST_DOWN,
     MAINTENANCE_MODE,
     QUORUM_LOST,
@@ -21,6 +22,7 @@ from kvmha.notifications.events import (
 )
 from kvmha.notifications.look import Failure, Look
 from kvmha.notifications.tracking import Tracker
+from kvmha.storage.format_health import check_command
 
 # In seconds:
 _ONE_BY_ONE = 120.0  # without quorum, while the nodes leave or join
@@ -73,6 +75,14 @@ def lost_storage(look: Look) -> Iterator[Condition]:
         ended = f"No host that is online reports {name} as unreachable any more."
         after = 0.0 if "lost" in states.values() else _STALL
         yield Condition(STORAGE_LOST, name, text, ended, after, sender=sender)
+
+
+def damaged_filesystems(look: Look) -> Iterator[Condition]:
+    """Yield the filesystems that have shut down without a disk error."""
+    for name, affected in look.damaged.items():
+        text = f"Filesystem {name} is damaged, and has shut down on {listed(affected)}."
+        ended = f"No host reports {name} as damaged any more. Only a repair removes damage."
+        yield Condition(FILESYSTEM_DAMAGED, name, f"{text} Run: {check_command(name)}", ended)
 
 
 def failed_storage(look: Look, tracker: Tracker, new: Sequence[Failure]) -> Iterator[Condition]:

@@ -13,6 +13,7 @@ from kvmha.pacemaker.cib.history import FailedMigration
 from kvmha.pacemaker.format_crm_mon import ClusterState
 
 _UNREACHABLE = re.compile(r",(stalled|lost):([^,]+)")
+_DAMAGED = re.compile(r",(damaged):fs-([^,]+)")
 _STORAGE = (":Filesystem", ":LVM-activate", ":LVM", ":controld", ":lvmlockd", ":clvmd")  # agents
 _CHANGING = ("Starting", "Stopping", "Migrating")
 NOTICED = 30.0  # seconds after a fencing in which Pacemaker may list the host as online and as DC
@@ -86,6 +87,7 @@ class Look:
     oldest_action: float
     shortages: Mapping[str, str] = field(default_factory=dict)  # why a VM has no memory
     is_in_maintenance_mode: bool = False
+    damaged: Mapping[str, Collection[str]] = field(default_factory=dict)  # filesystem -> hosts
 
     @property
     def is_settled(self) -> bool:
@@ -135,7 +137,7 @@ class Look:
                 if item["role"] == "Started" and not item["failed"] and host in online
             },
             tuple(_failures(status, {item["id"]: vm for vm, item in vms.items()}, storage)),
-            _unreachable(reports),
+            _reported(reports, _UNREACHABLE),
             tuple(FailedMigration(**item) for item in status["failed_migrations"]),
             {vm: _resource(status, [item], online) for vm, item in vms.items()},
             {name: _resource(status, items, online) for name, items in storage.items()},
@@ -144,6 +146,7 @@ class Look:
             bool(status["options"].get("stop_all_resources")),
             timestamp(status["oldest_action"]) or 0.0,
             is_in_maintenance_mode=bool(status["options"].get("maintenance_mode")),
+            damaged=_reported(reports, _DAMAGED),
         )
 
 
@@ -187,9 +190,9 @@ def _failures(
             )
 
 
-def _unreachable(reports: str) -> dict[str, dict[str, str]]:
+def _reported(reports: str, states: re.Pattern[str]) -> dict[str, dict[str, str]]:
     storage: dict[str, dict[str, str]] = {}
     for host, report in sorted(attrd.reports(reports).items()):
-        for state, name in _UNREACHABLE.findall(report):
+        for state, name in states.findall(report):
             storage.setdefault(name, {})[host] = state
     return storage

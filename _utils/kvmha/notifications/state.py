@@ -120,6 +120,7 @@ class State:
             yield from lasting.hosts(look, self.tracker, memory.away)
             yield from lasting.maintenance_mode(look)
             yield from lasting.lost_storage(look)
+            yield from lasting.damaged_filesystems(look)
             yield from lasting.failed_storage(look, self.tracker, failures)
             yield from lasting.vms(look, self.tracker, failures)
 

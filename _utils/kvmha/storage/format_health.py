@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from kvmha.core.program_output import output_of
 
-_UNREACHABLE = re.compile(r"^(stalled|lost) (\S+) (\d+)$", re.MULTILINE)
+_UNREACHABLE = re.compile(r"^(stalled|lost|damaged) (\S+) (\d+)$", re.MULTILINE)
 _MAP = re.compile(r"^(.+): \d+ \d+ multipath (.*)$", re.MULTILINE)
 # Device number, active or failed, count of failures: multipath_status in drivers/md/dm-mpath.c.
 _PATH = re.compile(r"\d+:\d+ ([AF]) \d+")
@@ -15,7 +15,10 @@ _PATH = re.compile(r"\d+:\d+ ([AF]) \d+")
 
 @dataclass(frozen=True)
 class Unreachable:
-    """Storage without I/O for ``seconds``: ``stalled`` while the host waits, then ``lost``."""
+    """Storage without I/O for ``seconds``: ``stalled`` while the host waits, then ``lost``.
+
+    A filesystem that has shut down without a disk error is ``damaged``.
+    """
 
     state: str
     seconds: int
@@ -32,6 +35,11 @@ class Paths:
     active: int
     failed: int
     queues: bool = True
+
+
+def check_command(filesystem: str) -> str:
+    """Return the command that previews the check of a filesystem."""
+    return f"salt-run kvmha.check_filesystem {filesystem} test=True"
 
 
 @output_of("storage-watch")

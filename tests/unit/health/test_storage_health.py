@@ -77,6 +77,14 @@ def test_a_light_look_sees_unreachable_storage_and_that_is_a_problem(host, spec,
     assert problem.startswith("ha-host1: storage fs-vmstore is unreachable for 35 s (lost)")
 
 
+def test_damage_is_not_called_unreachable_and_names_the_command(host, spec, healthy):
+    (host / "unreachable").write_text("damaged fs-vmstore 35\n")
+    healthy["ha-host1"]["unreachable"] = to_dict(system_health.unreachable())
+    result = judged(spec, healthy)
+    assert result.problem_codes == ("FILESYSTEM_DAMAGED",)
+    assert "salt-run kvmha.check_filesystem vmstore test=True" in result.problems[0]
+
+
 def test_a_host_without_storage_watch_and_multipath_has_nothing_to_tell(host, monkeypatch):
     (host / "unreachable").unlink()
     monkeypatch.setattr(system_health, "BLOCK", host / "power-cut")

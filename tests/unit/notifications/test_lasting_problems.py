@@ -280,6 +280,16 @@ def test_one_of_two_nodes_names_the_command_after_a_while(site):
     assert line.endswith("run on ha-host2: kvmha continue-without ha-host1")
 
 
+def test_damage_is_not_called_lost_storage_and_names_the_command(site):
+    site.reports = 'name="kvmha-storage" host="ha-host1" value="90,damaged:fs-a"'
+    (line,) = site.sent()
+    assert line.startswith("filesystem_damaged: Filesystem a is damaged")
+    assert line.endswith("ha-host1. Run: salt-run kvmha.check_filesystem a test=True")
+    site.reports = ""
+    (end,) = site.sent()
+    assert end.startswith("resolved filesystem_damaged")
+
+
 def test_lost_storage_is_told_by_a_host_that_is_not_about_to_be_fenced(site):
     site.reports = 'name="kvmha-storage" host="ha-host1" value="90,stalled:fs-a"'
     assert site.sent(10) == []

@@ -27,6 +27,7 @@ from kvmha.resources.lvm import base
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 from kvmha.spec.volumes import used_by_a_vm, volumes
+from kvmha.storage.format_health import check_command
 from kvmha.storage.multipath.paths import data_disks, not_queueing
 
 FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
@@ -50,12 +51,17 @@ def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def unreachable(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the storage that storage-watch cannot read on a host."""
+    """Yield the storage that storage-watch cannot read on a host, or has found damaged."""
     for node, state in status.snapshot.each(Storage).items():
         for name, loss in state.unreachable.items():
-            text = f"storage {name} is unreachable for {age(loss.seconds)} ({loss.state})"
-            hint = "check the SAN paths, and run dmesg on the node"
-            yield Problem(node, text, hint, "STORAGE_UNREACHABLE")
+            if loss.state == "damaged":
+                filesystem = name.removeprefix("fs-")
+                text = f"filesystem {filesystem} is damaged, and shut down {age(loss.seconds)} ago"
+                yield Problem(node, text, check_command(filesystem), "FILESYSTEM_DAMAGED")
+            else:
+                text = f"storage {name} is unreachable for {age(loss.seconds)} ({loss.state})"
+                hint = "check the SAN paths, and run dmesg on the node"
+                yield Problem(node, text, hint, "STORAGE_UNREACHABLE")
 
 
 def failed_paths(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:

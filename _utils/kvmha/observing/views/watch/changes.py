@@ -159,9 +159,11 @@ def _flags(old: Crm, new: Crm) -> Iterator[tuple[str, bool]]:
 def _storage(old: Storage, new: Storage) -> Iterator[tuple[str, bool]]:
     for name, loss in new.unreachable.items():
         if name not in old.unreachable or old.unreachable[name].state != loss.state:
-            yield f"storage {name} is unreachable ({loss.state})", True
+            state = loss.state if loss.state == "damaged" else f"unreachable ({loss.state})"
+            yield f"storage {name} is {state}", True
     for name in sorted(old.unreachable.keys() - new.unreachable.keys()):
-        yield f"storage {name} is no longer reported as unreachable", False
+        state = "damaged" if old.unreachable[name].state == "damaged" else "unreachable"
+        yield f"storage {name} is no longer reported as {state}", False
 
 
 def _links(old: Network, new: Network) -> Iterator[tuple[str, bool]]:
