@@ -47,6 +47,41 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
 
 
 @typed
+def check_filesystem(  # noqa: PLR0917 - Salt fills arguments by their names
+    name: str,
+    confirm: str = "",
+    repair: bool = False,
+    end: bool = False,
+    allow: str | dict[str, Any] = "",
+    test: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Stop the VMs of a filesystem, unmount it everywhere, check it, and start them again.
+
+    A filesystem that fails the check stays unmounted. Repeat the command to resume an
+    interrupted run.
+
+    :param str name: Name of the filesystem.
+    :param str confirm: The same name. Required to make changes.
+    :param bool repair: Repair it before the check, which may delete damaged files. Default: False.
+    :param bool end: Mount it again without a check. Default: False.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. A repair needs ``data_loss``.
+    :param bool test: Only show the plan. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.check_filesystem vmstore test=True
+    """
+    from kvmha.operations.filesystem_check import system_master as filesystem_check
+
+    options = {"name": name, "repair": repair, "end": end, "allow": allow, "confirm": confirm}
+    return _job("check_filesystem", filesystem_check.apply, minion, test=test, **options)
+
+
+@typed
 def network_work(
     duration: str = "", confirm: str = "", end: bool = False, test: bool = False, minion: str = ""
 ) -> dict[str, Any]:

@@ -135,7 +135,7 @@ def test_a_damaged_volume_is_told_with_what_to_do(disk, spec_for):
     apply(spec_for(disk))
     master = int.from_bytes(disks.read(disk)[65536 + 56 : 65536 + 64], "big")
     disks.write(disk, master * 4096, b"\0" * 4096)
-    with pytest.raises(KvmhaError, match=r"does not contain an inode.*fsck\.gfs2"):
+    with pytest.raises(KvmhaError, match=r"does not contain an inode.*kvmha\.check_filesystem"):
         plan(spec_for(disk))
 
 

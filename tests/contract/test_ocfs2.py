@@ -155,7 +155,7 @@ def test_a_volume_whose_root_folder_is_destroyed_needs_consent(disk, spec_for):
     output = disks.run("debugfs.ocfs2", "-R", "stats", disk)
     root = int(output.split("Root Blknum: ")[1].split()[0])
     disks.write(disk, root * 4096, b"\xff" * 4096)
-    with pytest.raises(Refused, match=r"fsck\.ocfs2 may repair it"):
+    with pytest.raises(Refused, match=r"kvmha\.check_filesystem may repair it"):
         plan(spec_for(disk))
 
 

@@ -51,7 +51,7 @@ def users_in_cluster(here: NodeContext, resource: str, mount: str) -> list[str]:
 @looks
 def users_on_host(here: NodeContext, mount: str) -> list[str]:
     """Return what an unmount would kill or break here. One that fails gets the host fenced."""
-    found = [*_of_libvirt(mount), *_of_kernel(mount), *_programs(mount)]
+    found = [*_of_libvirt(mount), *kernel_users(mount), *_programs(mount)]
     return [f"{user} on {here.node}" for user in found]
 
 
@@ -80,11 +80,20 @@ def _of_libvirt(mount: str) -> Iterator[str]:
     folder = format_conf.parse(files.read(LOCKD_CONF) or "").get("file_lockspace_dir")
     if uses.is_below(mount, str(folder)) and uses_virtlockd(files.read(QEMU_CONF) or ""):
         yield "the disk leases"
-    for status in sorted(Path(RUNNING).glob("*.xml")):
-        yield from (f"the running VM {status.stem} ({path})" for path in _paths(status, mount))
+    yield from running_users(mount).values()
 
 
-def _of_kernel(mount: str) -> Iterator[str]:
+def running_users(mount: str) -> dict[str, str]:
+    """Return name -> description of the VMs that run here with a file in ``mount``."""
+    return {
+        status.stem: f"the running VM {status.stem} ({path})"
+        for status in sorted(Path(RUNNING).glob("*.xml"))
+        for path in _paths(status, mount)
+    }
+
+
+def kernel_users(mount: str) -> Iterator[str]:
+    """Yield the mounts, loop devices, swap files and exports that would make an unmount fail."""
     table = host.mounts()
     for point, entry in table.items():
         if point != mount and (uses.is_below(mount, point) or entry == table.get(mount)):

@@ -20,6 +20,7 @@ from kvmha.pacemaker.cib.spelling import same_attribute
 
 STOPPED = "STOPPED"
 HOLD = "kvmha-switch-hold-"  # ids of what keeps resources unmanaged, see ``agents.switch``
+CHECK = "kvmha-check-"  # ids of the constraints that keep a filesystem unmounted for its check
 TARGETS = "kvmha-target-", "kvmha-start-"  # ids of ``steering``'s targets: no mark, and no drift
 # Why kvmha took a node out of service (its attribute kvmha-REASON), and the code of that mark.
 REASONS = {"maintenance": "OUT_OF_SERVICE", "patch": "PATCHING"}
@@ -42,6 +43,7 @@ _VERBS = {
     "MOVED": "moved to",
     "MOVED_AWAY": "moved away from",
     "RESTARTING": "stopped by kvmha.restart_vm",
+    "CHECKING": "held by kvmha.check_filesystem",
     "PLACED": "given a temporary location constraint",
 }
 # What a role, or the truth of a value, means of the resource that has it.
@@ -66,7 +68,7 @@ _PROPERTIES = {
 _NAMES = {"target-role", *_META, *_NODE, *_PROPERTIES}
 # How crm_resource (--ban, --move) and crmsh (migrate) call the constraints that they make.
 _CONSTRAINTS = {"cli-ban-": "BANNED", "cli-prefer-": "MOVED", "cli-standby-": "MOVED_AWAY"}
-_CONSTRAINTS["kvmha-stop-"] = "RESTARTING"
+_CONSTRAINTS |= {"kvmha-stop-": "RESTARTING", CHECK: "CHECKING"}
 _LIMITS = ("lt", "gt", "in_range")  # of a date, other than a schedule that recurs
 
 
@@ -289,7 +291,7 @@ def _location_mark(element: Any, now: float) -> Mark:
     node = element.get("node") or ("" if expression is None else expression.get("value"))
     codes = (code for start, code in _CONSTRAINTS.items() if identity.startswith(start))
     code = next(codes, "PLACED")
-    place = "" if code == "PLACED" else f" {node}"
+    place = "" if code in ("PLACED", "CHECKING") else f" {node}"
     detail = ", ".join([identity, *_describe_dates(_limiting_dates(element), now)])
     event = f"{rsc} was {_VERBS[code]}{place}".rstrip()
     host = element.get("node", "")

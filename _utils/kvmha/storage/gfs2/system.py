@@ -70,7 +70,7 @@ def inspect(device: str) -> Volume | None:
         return gfs2_format.read(lambda offset, length: disk_io.read(device, offset, length))
     except ValueError as error:
         raise KvmhaError(
-            f"{device}: {error}", hint="unmount the filesystem and check it with fsck.gfs2 -n"
+            f"{device}: {error}", hint="salt-run kvmha.check_filesystem checks and repairs it"
         ) from None
 
 

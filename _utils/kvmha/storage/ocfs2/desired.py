@@ -138,7 +138,7 @@ def judged(spec: HasStorage, filesystem: Filesystem, observed: ObservedVolume) -
     """
     volume = observed.volume
     if volume and volume.entries is None:
-        damaged = "ocfs2 with an unreadable root directory (fsck.ocfs2 may repair it)"
+        damaged = "ocfs2 with an unreadable root directory (kvmha.check_filesystem may repair it)"
         return replace(observed, signatures=(Signature(damaged, volume.label, volume.uuid),))
     is_half = volume is not None and volume.unfinished and ours(spec, filesystem, volume)
     return replace(observed, unfinished=is_half)
@@ -218,7 +218,8 @@ def _refuse_in_use(filesystem: Filesystem, observed: ObservedVolume) -> None:
     if reasons:
         raise Refused(
             f"refused: {filesystem.device} is {'; '.join(reasons)}",
-            hint="unmount it on every node; if a node has crashed, fsck.ocfs2 clears its slot",
+            hint="unmount it on every node; if a node has crashed, fsck.ocfs2 clears its slot: "
+            "see docs/how-to/check-filesystem.md",
         )
 
 

@@ -1,0 +1,1 @@
+"""Checking and repairing a filesystem while no host has it mounted. See ADR 95."""

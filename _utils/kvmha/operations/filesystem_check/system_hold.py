@@ -1,0 +1,130 @@
+"""The ban that keeps a filesystem unmounted. Its VMs follow it, and keep their target roles."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from lxml.builder import E
+
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import history, settings
+from kvmha.pacemaker.cib.document import parse
+from kvmha.pacemaker.cib.marks import CHECK
+from kvmha.resources import lvm, retries
+from kvmha.resources.transition.proposal import Proposal, no_worse_than
+from kvmha.resources.transition.system import transition
+from kvmha.resources.transition.system_simulation import propose
+from kvmha.storage import system as storage
+from kvmha.storage.schema import Filesystem
+
+
+@looks
+def is_held(here: NodeContext, name: str) -> bool:
+    """Return True if the filesystem ``name`` has the ban."""
+    return bool(parse(pacemaker.require_cib(here.runner)).xpath("//*[@id=$id]", id=_ban(name)))
+
+
+@looks
+def plan_hold(here: NodeContext, name: str) -> Plan:
+    """Return the unmount, and the VMs that it stops."""
+    return _propose_hold(here, name, pacemaker.require_cib(here.runner)).plan
+
+
+@acts
+def hold(here: NodeContext, name: str, approved: Plan) -> Plan:
+    """Ban the filesystem from all hosts, and wait for its stop."""
+    edit = partial(_propose_hold, here, name)
+    return transition(here.runner, edit, no_worse_than(approved), here.tell)
+
+
+@looks
+def plan_release(here: NodeContext, name: str) -> Plan:
+    """Return the mount, and the VMs that it starts."""
+    return _propose_release(here, name, pacemaker.require_cib(here.runner)).plan
+
+
+@acts
+def release(here: NodeContext, name: str, approved: Plan) -> Plan:
+    """Lift the ban, and wait; raise KvmhaError if the mount or one of its VMs fails to start."""
+    edit = partial(_propose_release, here, name)
+    done = transition(here.runner, edit, no_worse_than(approved), here.tell)
+    root, status = parse(pacemaker.require_cib(here.runner)), pacemaker.status(here.runner)
+    failed = _failed(root, storage.filesystem(here.cluster, name))
+    if down := [it.removeprefix("vm-") for it in failed if not retries.hosts(status, it)]:
+        text = f"the check of {name} has ended, but {', '.join(down)} failed to start"
+        raise KvmhaError(text, hint=f"salt-run kvmha.explain {down[0]}")
+    return done
+
+
+def _propose_hold(here: NodeContext, name: str, base: str) -> Proposal:
+    filesystem = storage.filesystem(here.cluster, name)
+    volume = lvm.base(here.cluster, filesystem.device.removeprefix("/dev/"))
+
+    def change(root: Any) -> None:
+        _refuse_undeployed(root, filesystem)
+        _lift(root, name)
+        constraints, ban = root.find("configuration/constraints"), _ban(name)
+        everywhere = E.expression(id=f"{ban}.node", attribute="#uname", operation="defined")
+        rule = E.rule(everywhere, id=f"{ban}.rule", score="-INFINITY")
+        constraints.append(E.rsc_location(rule, id=ban, rsc=filesystem.resource))
+        if volume and settings.resource(root, volume).tag == "primitive":
+            # An exclusive volume that had to move while it is open would get its host fenced.
+            pin = E.rsc_location(id=_pin(name), rsc=volume, node=here.node, score="INFINITY")
+            constraints.append(pin)
+
+    proposal = replace(propose(here.runner, base, change), subjects=(f"fs-{name}",))
+    if hosts := proposal.after.get(f"fs-{name}"):
+        text = f"Pacemaker would not unmount {name} on {', '.join(hosts)} now"
+        raise Refused(text, hint="salt-run kvmha.status lists unmanaged resources and maintenance")
+    text = "stop its VMs, and unmount it on all hosts"
+    changes = [Change(Action.RUN, f"mount:{filesystem.mount}", None, text)]
+    return proposal.priced(changes if proposal.before.get(f"fs-{name}") else [])
+
+
+def _propose_release(here: NodeContext, name: str, base: str) -> Proposal:
+    filesystem, root = storage.filesystem(here.cluster, name), parse(base)
+    proposal = replace(
+        propose(here.runner, base, partial(_lift, name=name)),
+        subjects=_with_dependents(root, filesystem),
+        retries=_failed(root, filesystem),
+    )
+    text = "mount it, and start its VMs unless they were stopped on purpose"
+    return proposal.priced([Change(Action.RUN, f"mount:{filesystem.mount}", None, text)])
+
+
+def _refuse_undeployed(root: Any, filesystem: Filesystem) -> None:
+    """Otherwise one disk would be unmounted, and another one repaired."""
+    pairs = settings.resource(root, f"fs-{filesystem.name}").iterfind("instance_attributes/nvpair")
+    params = {pair.get("name"): pair.get("value") for pair in pairs}
+    wanted = {"device": filesystem.device, "fstype": filesystem.type, "directory": filesystem.mount}
+    for key, value in wanted.items():
+        if params.get(key) != value:
+            text = f"{filesystem.name} has the {key} {params.get(key)}, but {value} in the pillar"
+            raise Refused(text, hint="deploy that first, or undo it in the pillar for now")
+
+
+def _with_dependents(root: Any, filesystem: Filesystem) -> tuple[str, ...]:
+    later = root.xpath("//rsc_order[@first=$id]/@then", id=filesystem.resource)
+    return f"fs-{filesystem.name}", *sorted(set(map(str, later)))
+
+
+def _failed(root: Any, filesystem: Filesystem) -> tuple[str, ...]:
+    return tuple(it for it in _with_dependents(root, filesystem) if history.fail_counts(root, it))
+
+
+def _lift(root: Any, name: str) -> None:
+    for item in root.xpath("//rsc_location[@id=$ban or @id=$pin]", ban=_ban(name), pin=_pin(name)):
+        item.getparent().remove(item)
+
+
+def _ban(name: str) -> str:
+    return f"{CHECK}fs-{name}"
+
+
+def _pin(name: str) -> str:
+    return f"{CHECK}volume-{name}"
