@@ -70,6 +70,8 @@ def test_an_exclusive_volume_stays_on_the_host_of_the_check(site_with):
     site.fault("leftovers", "/srv/one/damage")
     (host,) = hosts_with(site, "lv-vg-one")
     assert f"log on {host}" in str(site.type("check_filesystem one confirm=one").problems)
+    wish = '<rsc_location id="wish" rsc="lv-vg-one" node="ha-host1" score="1000"/>'
+    site.cluster.cib = site.cluster.cib.replace("<constraints>", f"<constraints>{wish}")
     site.fault("power_on", "ha-host1")
     assert hosts_with(site, "lv-vg-one") == [host]
     assert site.type("check_filesystem one confirm=one end=True").status == 0
