@@ -443,16 +443,17 @@ SOURCES["StorageWatch"] = r"""#!/bin/bash
 # Reads each shared disk at every monitor, in the background and with direct I/O. Storage that
 # this host cannot read is `stalled`. It is `lost` once one of its disks has been silent for
 # `timeout` seconds while another host has read it, and the other hosts can take over.
+# A filesystem that shuts down without a disk error is `damaged`, which gets no host fenced.
 #
-# Each host reports through a private node attribute, `TIME,stalled:NAME,lost:NAME,...`, with
+# Each host reports through a private node attribute, `TIME,STATE:NAME,STATE:NAME,...`, with
 # `no-sbd` if it cannot read SBD's disks, and `leaving` if it may be fenced next. A host
 # that reads what another cannot renews TIME at each monitor. Only a renewed report counts: a
 # host in maintenance runs no monitors, and its last report proves nothing.
 #
 # Nothing here touches a cluster filesystem: one host that hangs can block that on all hosts.
 #
-# Phases in the journal: stalled, flapping, waiting, lost, fencing; blind while the agent cannot
-# check or compare; watching when one of these is over.
+# Phases in the journal: stalled, flapping, waiting, lost, fencing, damaged; blind while the agent
+# cannot check or compare; watching when one of these is over.
 # Installed by kvmha, which overwrites changes.
 source prelude.sh
 
@@ -471,6 +472,8 @@ declare -A stalls    # when it last stalled on any host
 declare -A shared    # when it last stalled on another host
 declare -A refused   # when it last could not be given up
 declare -A unused    # when it last failed while this host held nothing of it
+declare -A cause     # why its filesystem has shut down: disk or damage
+declare -A damaged   # since when it is damaged
 # By disk or filesystem:
 declare -A silent                      # since when it has given no good answer
 declare -A error_time last_error trend # see count_errors
@@ -481,6 +484,7 @@ previous=0 published='' turn_ends=0 format=1
 # Found by each monitor. By storage:
 declare -A quiet # the beginning of the longest silence among its disks
 declare -A fails # set if a check has just failed, or waits
+declare -A errs  # set if a read has failed within the timeout
 declare -A hangs # set if a read waits
 declare -A held  # a path that this host has in use and could not release
 # By disk or filesystem:
@@ -558,6 +562,7 @@ is_reached_by() { # storages, hosts: one of them reaches all
 publish() {
     local storage report=''
     for storage in "${!state[@]}"; do report+=",${state[$storage]}:$storage"; done
+    for storage in "${!damaged[@]}"; do report+=",damaged:$storage"; done
     if ! reaches_sbd; then report+=,no-sbd; fi
     if ((wants_turn || now < turn_ends)); then report+=,leaving; fi
     if [[ $has_reports && ! $own_report ]]; then published=''; fi # it has been deleted
@@ -673,10 +678,13 @@ decide() {
         if [[ ${reports[*]} == *"stalled:$storage,"* ]]; then
             shared[$storage]=$now stalls[$storage]=$now
         fi
+        if [[ ${damaged[$storage]} ]]; then stalls[$storage]=$now; fi # not the guests' fault
         if [[ ${quiet[$storage]} ]]; then not_reached "$storage"; else reached "$storage"; fi
     done
-    for storage in "${!state[@]}"; do # those that are no longer watched
-        if [[ " $OCF_RESKEY_disks" != *" $storage="* ]]; then reached "$storage"; fi
+    for storage in "${!state[@]}" "${!cause[@]}"; do # those that are no longer watched
+        if [[ " $OCF_RESKEY_disks" == *" $storage="* ]]; then continue; fi
+        unset "cause[$storage]" "damaged[$storage]"
+        reached "$storage"
     done
 }
 
@@ -686,6 +694,9 @@ write_unreachable() {
     local storage text=''
     for storage in "${!state[@]}"; do
         text+="${state[$storage]} $storage $((now - ${since[$storage]}))"$'\n'
+    done
+    for storage in "${!damaged[@]}"; do
+        text+="damaged $storage $((now - ${damaged[$storage]}))"$'\n'
     done
     if [[ $text ]]; then
         write_file "$dir/unreachable" "${text%$'\n'}"
@@ -705,7 +716,7 @@ write_stalls() {
 
 remember() {
     save_state previous published turn_ends format state since alone confirmed stalls shared \
-        refused unused silent error_time last_error trend reports
+        refused unused cause damaged silent error_time last_error trend reports
 }
 
 monitor() {
@@ -2260,6 +2271,33 @@ has_shut_down() { # storage, device, mount point, type, options
     [[ ${answers[$3]} == bad ]]
 }
 
+# GFS2 also withdraws after a failed write, which no read of the disk needs to show.
+has_logged_io_error() { # name of a GFS2; since it was last mounted
+    local text lines line status=1
+    if ! text=$(call dmesg); then log "cannot read the kernel's log"; fi
+    split_lines "$text"
+    for line in "${lines[@]}"; do
+        case $line in
+            *":$1: Joined cluster"*) status=1 ;;
+            *":$1."*': fatal: I/O error'* | *":$1."*': Error '*' writing to '*) status=0 ;;
+        esac
+    done
+    return $status
+}
+
+# Decides once why a filesystem has shut down. Without a sign of a failing disk, it is damaged.
+find_cause() { # storage, type; sets its `cause` and `damaged`
+    if [[ ${cause[$1]} ]]; then return; fi
+    if [[ ${errs[$1]} || ${state[$1]} == lost ]]; then
+        cause[$1]=disk
+    elif [[ $2 == gfs2 ]] && has_logged_io_error "${1#fs-}"; then
+        cause[$1]=disk
+    else
+        cause[$1]=damage damaged[$1]=$now
+        enter damaged "$1 has shut down without a disk error: see kvmha.check_filesystem"
+    fi
+}
+
 note_silence() { # storage, its disk or filesystem
     if [[ $format == 1 && ${state[$1]} == lost ]]; then silent_before[$2]=${since[$1]}; fi
     silent[$2]=${silent_before[$2]:-$previous}
@@ -2285,11 +2323,12 @@ count_errors() { # disk
     fi
 }
 
-examine_disks() { # storage, disks; sets its `quiet`, `fails` and `hangs`
+examine_disks() { # storage, disks; sets its `quiet`, `fails`, `errs` and `hangs`
     local device
     for device in ${2//;/ }; do
         probe "$device" reads
         count_errors "$device"
+        if [[ ${last_error[$device]} ]]; then errs[$1]=1; fi
         case ${answers[$device]} in
             none) fails[$1]=1 hangs[$1]=1 ;;
             bad) fails[$1]=1 ;;
@@ -2301,20 +2340,26 @@ examine_disks() { # storage, disks; sets its `quiet`, `fails` and `hangs`
 }
 
 examine_holds() { # storage, mount points and volumes; sets its `held`, `quiet` and `fails`
-    local device path type options
+    local device path type options is_down=''
     for path in ${2//;/ }; do
         if [[ $path == /dev/* && -b $path ]]; then held[$1]=$path; fi
     done
     while read -r device path type options _; do
         if [[ ";$2;" != *";$path;"* ]]; then continue; fi
         held[$1]=$path
-        if has_shut_down "$1" "$device" "$path" "$type" "$options"; then
-            # A single mount whose disks respond can be unmounted.
-            if [[ ! ${quiet[$1]} && $type != ocfs2 && $type != gfs2 ]]; then unset "held[$1]"; fi
-            fails[$1]=1
-            note_silence "$1" "$path"
+        if ! has_shut_down "$1" "$device" "$path" "$type" "$options"; then continue; fi
+        is_down=1
+        find_cause "$1" "$type"
+        if [[ $type == ocfs2 || $type == gfs2 ]]; then
+            # After a fencing, the next host would meet the same damage.
+            if [[ ${damaged[$1]} ]]; then continue; fi
+        elif [[ ! ${quiet[$1]} ]]; then
+            unset "held[$1]" # a single mount whose disks respond can be unmounted
         fi
+        fails[$1]=1
+        note_silence "$1" "$path"
     done < /proc/$$/mounts
+    if [[ ! $is_down ]]; then unset "cause[$1]" "damaged[$1]"; fi
 }
 
 reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
