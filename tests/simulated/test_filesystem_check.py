@@ -47,6 +47,7 @@ def test_neither_a_boot_nor_a_deployment_nor_a_start_mounts_it(held):
     held.fault("power_off", "ha-host2")
     held.fault("power_on", "ha-host2")
     assert not held.type("plan").answer["changes"]
+    assert "the check of filesystem vmstore has not ended" in str(held.type("plan").problems)
     held.type("start_vm db1")
     assert not hosts_with(held, "fs-vmstore")
     assert len(hosts_with(held, "fs-fast")) == 3

@@ -145,7 +145,7 @@ def plan(
             # The steps' own plans report a host or a disk that cannot be read.
             *(
                 it
-                for it in problems(cluster, status, ["held", "erased"])
+                for it in problems(cluster, status, ["held", "erased", "checked"])
                 if it.code != "UNOBSERVED"
             ),
             *_not_without(snapshot.out_of_service, needed),

@@ -52,6 +52,7 @@ CHECKS = {
     "held": Check((cluster.held,), (Aspect.HOST,)),
     "key": Check((cluster.switching,), (Aspect.AUTHKEY,)),
     "erased": Check((cluster.erased,)),
+    "checked": Check((storage.being_checked,), uses=(Aspect.OVERRIDES,)),
     "membership": Check((cluster.membership, cluster.pacemaker), (Aspect.MEMBERSHIP, Aspect.CRM)),
     "nodelist": Check((cluster.unlisted,)),
     "fencing": Check((cluster.fencing,), (Aspect.CRM, Aspect.WATCHDOG, Aspect.SBD_DISKS)),

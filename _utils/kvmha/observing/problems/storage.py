@@ -213,3 +213,11 @@ def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                     text = f"the test file on {name} differs from what {writer} wrote"
                 hint = f"check dmesg on both nodes for dlm and {name}"
                 yield Problem(reader, text, hint, "STORAGE_INCOHERENT")
+
+
+def being_checked(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Yield the filesystems that a check keeps unmounted: a deployment would wait for them."""
+    held = {it.get("about") for it in status.snapshot.marks if it.get("code") == "CHECKING"}
+    for name in (it.name for it in spec.storage.filesystems if it.resource in held):
+        text = f"the check of filesystem {name} has not ended"
+        yield Problem("", text, check_command(name), "CHECKING")
