@@ -37,6 +37,10 @@ EXCEPTIONS = {
         "path.mkdir": "below the master's configuration",
     },
     "_utils/kvmha/vms/tasks/system_child.py": {"os.open(os.devnull, os.O_RDWR)": "stores nothing"},
+    "_utils/kvmha/vms/guard/system_sandbox.py": {
+        "folder.mkdir": "a mount point in a tmpfs that no other process sees",
+        "inside.touch": "a mount point in a tmpfs that no other process sees",
+    },
     "_utils/kvmha/vms/system_lock.py": {
         "stream.truncate": "on a file that files.opened has opened"
     },

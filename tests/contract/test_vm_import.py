@@ -309,7 +309,7 @@ def test_a_copy_that_must_end_leaves_nothing(node, archive, monkeypatch, end):
     def disturbed(*args):
         held = {os.path.realpath(link) for link in Path("/proc/self/fd").iterdir()}
         assert {path for path in held if str(node.store) in path} == {str(archive)}
-        assert '"driver": "nbd"' in args[3]
+        assert args[3]["file"]["driver"] == "nbd"
         faults[end]()
         convert(*args)
 

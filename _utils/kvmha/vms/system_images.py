@@ -20,12 +20,11 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.host import system_room as room
 from kvmha.vms.format_image import HEADER, Image, identify, is_whole_qcow2
-from kvmha.vms.tasks.system import STALL_SECONDS
+from kvmha.vms.guard import system as guard
 
 _BLOCK = values.MIB
 _ZEROS = bytes(_BLOCK)
 _ABANDONED = 86_400  # seconds: other nodes' unfinished files are theirs for a day
-_CONVERT_MEMORY = 4 * 1024**3  # bytes: a header can ask for any table
 _PERCENT = re.compile(r"\((\d+)(?:\.\d+)?/100%\)")
 
 OnProgress = Callable[[int], None]  # takes percents
@@ -33,10 +32,10 @@ OnProgress = Callable[[int], None]  # takes percents
 
 @dataclass(frozen=True)
 class Readable:
-    """A checked image: qemu-img's ``options`` for it, which name only the open ``descriptors``."""
+    """A checked image: qemu-img's ``options`` for it, and the open files that it consists of."""
 
     options: dict[str, Any]
-    descriptors: tuple[int, ...]
+    descriptors: tuple[int, ...] = ()
     hint: str = ""
 
 
@@ -126,7 +125,7 @@ def create(
         elif format == "raw":
             files.resize(partial, size)
         else:
-            runner.run(["qemu-img", "create", "-q", "-f", format, str(partial), str(size)])
+            guard.run(runner, "create", "-q", "-f", format, partial, str(size))
         files.sync(partial)
         try:
             files.rename(partial, target, replace=False)
@@ -191,10 +190,8 @@ def fill_device(
     """
     with _opened(source, size) as whole:
         if whole.image.size > begin:
-            driver = "host_device" if Path(path).is_block_device() else "file"
-            name = str(path).replace(",", ",,")
-            target = f"driver=raw,offset={begin},file.driver={driver},file.filename={name}"
-            options = ["-n", "-t", "none", "--target-image-opts"]
+            target = guard.image(path, "raw") | {"offset": begin}
+            options = ["-n", "-t", "none", "-O", "raw"]
             _convert(runner, options, whole, target, on_progress, part=(begin, end))
         return _part(runner, whole, 0, begin), _part(runner, whole, end, size)
 
@@ -204,6 +201,7 @@ def _part(runner: Runner, source: _Source, begin: int, end: int) -> bytes:
         return b""
     with tempfile.TemporaryDirectory() as folder:
         piece = Path(folder, "piece")
+        files.opened(piece, "create").close()
         _convert(runner, ["-O", "raw"], source, piece, _ignore_progress, part=(begin, end))
         return piece.read_bytes()
 
@@ -239,7 +237,7 @@ def _fill(
         return
     _convert(runner, ["-O", format], source, partial, on_progress)
     if source.image.size < size:
-        runner.run(["qemu-img", "resize", "-q", "-f", format, str(partial), str(size)])
+        guard.run(runner, "resize", "-q", "-f", format, partial, str(size))
 
 
 @dataclass(frozen=True)
@@ -300,7 +298,7 @@ def _convert(
     runner: Runner,
     options: list[str],
     source: _Source,
-    target: str | Path,
+    target: Path | guard.Options,
     on_progress: OnProgress,
     *,
     part: tuple[int, int] | None = None,
@@ -322,7 +320,7 @@ def convert(
     runner: Runner,
     options: list[str],
     source: Readable,
-    target: str | Path,
+    target: Path | guard.Options,
     on_progress: OnProgress,
 ) -> None:
     """Run ``qemu-img convert``. ``on_progress`` is called each second, and ends it by raising."""
@@ -333,15 +331,13 @@ def convert(
         percent = max([percent, *map(int, _PERCENT.findall(text))])
         on_progress(percent)
 
-    _read(
-        runner, ["convert", "-p", *options, _as_json(source.options), str(target)], source, report
-    )
+    _read(runner, ["convert", "-p", *options, source.options, target], source, report)
 
 
 def measure(runner: Runner, source: Readable, on_tick: Callable[[], None] = lambda: None) -> int:
     """Return the most bytes that ``source`` takes as a qcow2 file."""
     output: list[str] = []
-    arguments = ["measure", "--output=json", "-O", "qcow2", _as_json(source.options)]
+    arguments: list[guard.Argument] = ["measure", "--output=json", "-O", "qcow2", source.options]
 
     def keep(text: str) -> None:
         output.append(text)
@@ -352,28 +348,13 @@ def measure(runner: Runner, source: Readable, on_tick: Callable[[], None] = lamb
 
 
 def _read(
-    runner: Runner, arguments: list[str], source: Readable, on_output: Callable[[str], None]
+    runner: Runner, arguments: list[guard.Argument], source: Readable, on_output: guard.OnOutput
 ) -> None:
-    runner.follow(
-        ["qemu-img", *arguments],
-        on_output,
-        timeout=STALL_SECONDS,
-        memory=_CONVERT_MEMORY,
-        descriptors=source.descriptors,
-        hint=source.hint,
-    )
+    guard.follow(runner, arguments, on_output, descriptors=source.descriptors, hint=source.hint)
 
 
 def _options(source: _Source) -> dict[str, Any]:
-    """Return how qemu-img opens ``source``, and no backing file."""
-    file = {"driver": "file", "filename": source.path}
-    backing = {"backing": None} if source.image.format == "qcow2" else {}
-    return {"driver": source.image.format, "file": file, **backing}
-
-
-def _as_json(options: dict[str, Any]) -> str:
-    """Return a file name for qemu-img in which no part of a path is taken for a protocol."""
-    return f"json:{json.dumps(options)}"
+    return guard.image(source.path, source.image.format)
 
 
 def _copy_sparse(source: _Source, target: Path, on_progress: OnProgress) -> None:

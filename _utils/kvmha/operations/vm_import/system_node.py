@@ -19,6 +19,7 @@ from kvmha.operations.vm_import.system_reader import Reader
 from kvmha.operations.vm_import.system_source import Findings, noting
 from kvmha.spec.rule_helpers import known
 from kvmha.storage.schema import Filesystem
+from kvmha.vms.guard import system as guard
 from kvmha.vms.system_lock import refuse_busy
 from kvmha.vms.tasks.record import IMPORT
 from kvmha.vms.tasks.system import running
@@ -164,7 +165,7 @@ def _copy(reader: Reader, machine: Machine, folder: Path) -> list[Path]:
         here.tell(stage)
         try:
             files.opened(partial, "create").close()
-            here.runner.run(["qemu-img", "create", "-f", "qcow2", str(partial), str(disk.size)])
+            guard.run(here.runner, "create", "-f", "qcow2", partial, str(disk.size))
             if disk.file:
                 reader.copy(disk.file, partial, stage)
             files.sync(partial)

@@ -15,6 +15,7 @@ from kvmha.operations.vm_import import system_package, system_source
 from kvmha.operations.vm_import.system_source import Findings, Source
 from kvmha.vm_backup.transfer import system_nbd as nbd
 from kvmha.vms import system_images as images
+from kvmha.vms.guard import system as guard
 from kvmha.vms.tasks.system import STALL_SECONDS, Task
 from kvmha.vms.tasks.system_child import Advance, in_child
 
@@ -60,16 +61,17 @@ class Reader:
         """Fill the empty qcow2 file ``target`` from the disk ``file``, through a socket."""
         runner, options = self.here.runner, ["-n", "--target-is-zero", "-O", "raw"]
 
-        def work(uri: str, advance: Advance) -> None:
+        def work(export: guard.Options, advance: Advance) -> None:
             with self._source(advance) as source:
                 image = source.images[file].readable
-                images.convert(runner, options, image, uri, lambda done: advance(stage, done, 100))
+                images.convert(
+                    runner, options, image, export, lambda done: advance(stage, done, 100)
+                )
             with self._source(advance):  # NFS shows another client's writes at the next open
                 pass
 
-        copy = {"driver": "qcow2", "file": {"driver": "file", "filename": str(target)}}
-        with nbd.served(runner, copy, "--cache=writeback") as export:
-            self._apart(partial(work, nbd.name_of({"file": export})))
+        with nbd.served(runner, guard.image(target, "qcow2"), "--cache=writeback") as export:
+            self._apart(partial(work, {"file": export}))
             with nbd.connected(export) as client:  # qemu-img ignores a flush that fails
                 client.flush()
                 client.wait()

@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import shlex
 import signal
-import tempfile
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
@@ -101,7 +100,6 @@ class Boot:
             files.write(path, data, mode=0o600)
 
     def _boot(self, advance: Advance) -> None:
-        tempfile.tempdir = str(self._sockets)  # which the parent removes
         seconds = (self._vm.start_timeout + self._here.cluster.deadlines.heartbeat) / 1000
         guest = _Guest(self._virsh, self._vm, self.name, self._log, self.backup.folder)
 
@@ -129,7 +127,8 @@ class Boot:
         runner, image = self._here.runner, _chain(self.backup.layers[target])
         label = [f"--selinux-label={_SOCKET_LABEL}"] if selinux.is_enabled() else []
         try:
-            export = servers.enter_context(served(runner, image, "--read-only", *label))
+            server = served(runner, image, "--read-only", *label, sockets=self._sockets)
+            export = servers.enter_context(server)
         except TimedOut:
             raise
         except KvmhaError as error:
@@ -170,7 +169,7 @@ def _chain(layers: Sequence[Layer]) -> Options:
     """Return ``layers`` as one image, whatever their headers name as backing files."""
     image: Options = {}
     for layer in reversed(layers):
-        file = {"driver": "file", "filename": str(layer.path), "locking": "off"}
+        file = {"driver": "file", "filename": layer.path, "locking": "off"}
         image = {
             "driver": "qcow2",
             "file": file,

@@ -37,7 +37,7 @@ _OF_THE_HOST = ("/", "/home", "/opt", "/root", "/run", "/srv", "/tmp", "/usr", "
 def mounted_folder(cluster: ClusterSpec, vm: str) -> Path:
     """Return the folder with the backups of ``vm``; raise KvmhaError unless the NAS is mounted."""
     folder, directory = store.folder_of(cluster, vm), Path(cluster.vm_backups.directory)
-    real, mounts = directory.resolve(), host.mounts()
+    real, mounts = folder.parents[1], host.mounts()
     point = next((str(path) for path in (real, *real.parents) if str(path) in mounts), "/")
     if point in _OF_THE_HOST:
         text = f"{directory} is not mounted: it lies on the host's own filesystem {point}"

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass
-from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.transfer import system_nbd as nbd
 from kvmha.vm_backup.transfer.clusters import Clusters, Extents
-from kvmha.vm_backup.transfer.system_nbd import Options, name_of
+from kvmha.vm_backup.transfer.system_nbd import Options
 
 
 @dataclass(frozen=True)
@@ -39,13 +37,6 @@ class Instant:
     is_quiesced: bool
     xml: str
     freeze_error: str = ""
-
-
-def info(runner: Runner, image: Options) -> dict[str, Any]:
-    """Return what ``qemu-img info`` says."""
-    return dict(
-        json.loads(runner.run(["qemu-img", "info", "--output=json", name_of(image)]).stdout)
-    )
 
 
 def marked(runner: Runner, image: Options, bitmap: str) -> Extents:

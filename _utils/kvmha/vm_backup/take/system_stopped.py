@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,9 +20,11 @@ from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.take.system_images import Instant, Source
-from kvmha.vm_backup.transfer.system_nbd import Options, name_of
+from kvmha.vm_backup.transfer.system_nbd import Options
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import xml_path
+from kvmha.vms.guard import system as guard
+from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.schema import Vm
 
 _STARTS = "//lrm_resource[@id=$id]/*[@operation!='monitor']/@transition-key"
@@ -49,9 +50,10 @@ def opened(here: NodeContext, vm: Vm, previous: Manifest | None) -> Iterator[Ins
     """Yield the disks, with their changes since ``previous``; raise Refused if the VM ran."""
     root = xml(here.cluster, vm)
     disks = format_libvirt.disks(root)
+    places = chains.places(here.cluster, root)
     before = _signs_of_life(here.runner, vm, disks)
     try:
-        sources = tuple(_source(here.runner, disk, previous) for disk in disks)
+        sources = tuple(_source(here.runner, disk, places, previous) for disk in disks)
         is_tracked = any(source.is_tracked for source in sources)
         bitmap = previous.bitmap if previous and is_tracked else ""
         yield Instant(sources, bitmap, is_quiesced=True, xml=domain.render(root))
@@ -68,32 +70,28 @@ def _signs_of_life(runner: Runner, vm: Vm, disks: list[Disk]) -> set[str]:
     return {*signs, *map(str, times)}
 
 
-def _source(runner: Runner, disk: Disk, previous: Manifest | None) -> Source:
+def _source(runner: Runner, disk: Disk, places: list[str], previous: Manifest | None) -> Source:
     """The bitmap of ``previous`` stays in use: to begin a new one would be a write."""
-    file = {"driver": "host_device" if disk.is_block else "file", "filename": disk.path}
-    image: Options = {
-        "driver": disk.format,
-        "file": file,
-        "force-share": True,
-        "cache": {"direct": disk.is_block},  # this host's cache of a LUN may be stale
-    }
+    members = list(chains.walk(disk.path, disk.format, places))
+    image = _image(disk, members)
     if not (previous and previous.tracks(disk.target, disk.path)):
         return Source(disk, image)
-    if not _has_all_writes(runner, image, previous.bitmap):
+    if not _has_all_writes(runner, disk, members, previous.bitmap):
         return Source(disk, image)
     return Source(disk, image, images.marked(runner, image, previous.bitmap), is_tracked=True)
 
 
-def _has_all_writes(runner: Runner, image: Options, bitmap: str) -> bool:
+def _image(disk: Disk, members: list[chains.Member]) -> Options:
+    """This host's cache of a LUN may be stale."""
+    return chains.stacked(members) | {"force-share": True, "cache": {"direct": disk.is_block}}
+
+
+def _has_all_writes(runner: Runner, disk: Disk, members: list[chains.Member], bitmap: str) -> bool:
     """Return True if the top file has ``bitmap`` intact, and no file below has a part of it.
 
     libvirt continues a bitmap with an empty namesake in each new overlay; qemu-nbd reads only one.
     """
-    argv = ["qemu-img", "info", "-U", "--backing-chain", "--output=json", name_of(image)]
-    found = [
-        (depth, it["flags"])
-        for depth, layer in enumerate(json.loads(runner.run(argv).stdout))
-        for it in layer.get("format-specific", {}).get("data", {}).get("bitmaps", ())
-        if it["name"] == bitmap
-    ]
-    return found == [(0, ["auto"])]
+    top, *below = (
+        guard.bitmaps(runner, _image(disk, [it])) if it.header.has_bitmaps else {} for it in members
+    )
+    return top.get(bitmap) == ["auto"] and not any(bitmap in others for others in below)

@@ -18,6 +18,7 @@ from kvmha.vm_backup.transfer import system_nbd as nbd
 from kvmha.vm_backup.transfer import system_stream as stream
 from kvmha.vm_backup.transfer.clusters import SPAN, Clusters, extents_of, pieces, units
 from kvmha.vm_backup.transfer.format_qcow2 import LARGEST, Layout, Malformed, Reader
+from kvmha.vms.guard import system as guard
 from kvmha.vms.tasks.system import Task
 from kvmha.vms.tasks.system_child import Advance
 
@@ -85,9 +86,8 @@ def load(
         raise _damaged(layers[0], f"its disk does not fit into {target}")
     if not (is_device := target.is_block_device()):
         _create(target, format, size)
-    file = {"driver": "host_device" if is_device else "file", "filename": str(target)}
     cache = f"--cache={'none' if is_device else 'writeback'}"
-    with nbd.served(runner, {"driver": format, "file": file}, cache, "--discard=unmap") as export:
+    with nbd.served(runner, guard.image(target, format), cache, "--discard=unmap") as export:
         task.apart(copy, layers[0].path.parent.parent)
 
 

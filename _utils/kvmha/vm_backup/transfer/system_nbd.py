@@ -6,18 +6,16 @@ Source: https://github.com/NetworkBlockDevice/nbd/blob/master/doc/proto.md
 from __future__ import annotations
 
 import errno
-import json
-import math
 import os
 import socket
 import struct
 import tempfile
 import threading
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from concurrent.futures import CancelledError, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
-from typing import Any
+from pathlib import Path
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
@@ -25,9 +23,10 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.host.system_room import NoRoom
 from kvmha.vm_backup.transfer.clusters import SPAN, Extent, Extents, pieces
+from kvmha.vms.guard import system as guard
 from kvmha.vms.tasks.system import STALL_SECONDS
 
-Options = Mapping[str, Any]  # of QEMU's block layer
+Options = guard.Options
 _EXPORT_NAME, _STRUCTURED_REPLY, _SET_META_CONTEXT = 1, 8, 10  # options
 _ACK, _META_CONTEXT = 1, 4  # their replies
 _READ, _WRITE, _DISCONNECT, _FLUSH, _WRITE_ZEROES, _BLOCK_STATUS = 0, 1, 2, 3, 6, 7
@@ -35,8 +34,6 @@ _REQUEST, _SIMPLE_REPLY = 0x25609513, 0x67446698
 _FIXED_NEWSTYLE_NO_ZEROES, _DONT_FRAGMENT, _DONE, _OFFSET_DATA, _ERROR = 3, 4, 1, 1, 1 << 15
 _AT_ONCE = 16  # as many requests as QEMU works on
 _READ_AHEAD = 4 * MIB
-# Else glibc takes fresh pages from the kernel for each request: mallopt(3).
-_REUSING_MEMORY = ("env", f"MALLOC_MMAP_THRESHOLD_={4 * MIB}", f"MALLOC_TRIM_THRESHOLD_={32 * MIB}")
 _SECONDS = int(0.9 * STALL_SECONDS)  # a disk that hangs must not be taken for a NAS that does
 
 
@@ -184,11 +181,6 @@ def over_nbd(path: str, export: str) -> Options:
     return {"driver": "nbd", "server": {"type": "unix", "path": path}, "export": export}
 
 
-def name_of(image: Options) -> str:
-    """Return ``image`` as QEMU's tools take it in the place of a file name."""
-    return f"json:{json.dumps(image)}"
-
-
 @contextmanager
 def connected(image: Options, context: str = "") -> Iterator[Client]:
     """Yield a client of an image ``over_nbd``, whose ``status`` tells about ``context``."""
@@ -202,8 +194,13 @@ def connected(image: Options, context: str = "") -> Iterator[Client]:
 
 
 @contextmanager
-def served(runner: Runner, image: Options, *options: str) -> Iterator[Options]:
-    """Yield ``image`` over NBD: itself, or by a qemu-nbd that ends with the block or process."""
+def served(
+    runner: Runner, image: Options, *options: str, sockets: Path | None = None
+) -> Iterator[Options]:
+    """Yield ``image`` over NBD: itself, or by a qemu-nbd that ends with the block or process.
+
+    The socket is made below the folder ``sockets``, in which the caller may then rename it.
+    """
     if image["driver"] == "nbd":
         yield image
         return
@@ -214,13 +211,14 @@ def served(runner: Runner, image: Options, *options: str) -> Iterator[Options]:
             raise CancelledError
 
     with ExitStack() as stack:
-        path = f"{stack.enter_context(tempfile.TemporaryDirectory(prefix='kvmha-'))}/nbd"
-        name = image.get("file", image).get("filename", "")
-        argv = [*_REUSING_MEMORY, "qemu-nbd", "--shared=2", f"--socket={path}", *options]
-        argv += [f"--export-name={name}", name_of(image)]
+        private = stack.enter_context(tempfile.TemporaryDirectory(prefix="kvmha-", dir=sockets))
+        path, name = f"{private}/nbd", str(image.get("file", image).get("filename", ""))
+        words = ["--shared=2", f"--socket={path}", *options, f"--export-name={name}"]
         thread = stack.enter_context(ThreadPoolExecutor(max_workers=1))
         stack.callback(is_over.set)
-        server = thread.submit(runner.follow, argv, watch, timeout=math.inf)
+        server = thread.submit(
+            guard.serve, runner, [*words, image], watch, sockets or Path(private)
+        )
 
         def connect() -> str:
             if server.done():

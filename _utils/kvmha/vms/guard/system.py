@@ -1,4 +1,4 @@
-"""The only code that starts ``qemu-img`` and ``qemu-nbd``: tests/checkout/test_image_guard.py.
+"""The only code that starts ``qemu-img`` and ``qemu-nbd``: tests/checkout/test_image_programs.py.
 
 It opens the files that the caller names, and starts the program in a sandbox that has no others.
 So it does not matter what a header names, or when that was written.
@@ -53,8 +53,9 @@ def run(runner: Runner, *arguments: Argument) -> str:
 
 
 def info(runner: Runner, options: Options) -> dict[str, Any]:
-    """Return what ``qemu-img info`` says about an image, which a VM may be using."""
-    return dict(json.loads(run(runner, "info", "-U", "--output=json", options)))
+    """Return what ``qemu-img info`` says about the top file of an image. A VM may be using it."""
+    top = {key: it for key, it in options.items() if key != "backing"}  # info refuses the others
+    return dict(json.loads(run(runner, "info", "-U", "--output=json", top)))
 
 
 def bitmaps(runner: Runner, options: Options) -> dict[str, list[str]]:

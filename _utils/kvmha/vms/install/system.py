@@ -26,6 +26,7 @@ from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import QEMU_LOGS
 from kvmha.vms.firmware import system as firmware
+from kvmha.vms.guard import system as guard
 from kvmha.vms.install import desired, format_grub
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
@@ -100,7 +101,10 @@ def _first_mib(runner: Runner, path: str, format: str) -> bytes:
         return disk_io.read(path, 0, MIB)
     with tempfile.TemporaryDirectory() as folder:
         head = Path(folder, "head")
-        runner.run(["qemu-img", "dd", "-f", format, "bs=1M", "count=1", f"if={path}", f"of={head}"])
+        files.opened(head, "create").close()
+        image = guard.image(path, format)
+        size = min(MIB, guard.info(runner, image)["virtual-size"])
+        guard.run(runner, "convert", {"driver": "raw", "size": size, "file": image}, head)
         return disk_io.read(str(head), 0, MIB)
 
 

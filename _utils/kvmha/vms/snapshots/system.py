@@ -19,6 +19,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import generation, overlays
 from kvmha.vms.domain.format import Element
+from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.libvirt.system_blocks import OnBytes
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_apparmor as apparmor
@@ -209,7 +210,8 @@ def _merge(machine: Machine, begun: Begun, task: Task) -> list[str]:
         if index == 0:
             overlays.point(disk, chain[1].path, chain[1].format)
         if index is not None and live is None:
-            layers.merge(machine.runner, chain, index, partial(task.report, stage))
+            places = chains.places(machine.cluster, root)
+            layers.merge(machine.runner, chain, index, partial(task.report, stage), places)
             if running is None:
                 _require_off(machine)
             machine.store(root)

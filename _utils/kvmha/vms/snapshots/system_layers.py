@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import glob
-import json
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -13,8 +12,9 @@ from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
+from kvmha.vms.guard import system as guard
+from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.system_images import OnProgress
-from kvmha.vms.tasks.system import STALL_SECONDS
 
 
 @dataclass(frozen=True)
@@ -44,22 +44,22 @@ def passed_over(root: Element) -> Iterator[str]:
 
 def chain(runner: Runner, path: str, format: str = overlays.FORMAT) -> list[Layer]:
     """Return ``path`` and the files that it stands on, down to its base. Safe while a VM runs."""
-    argv = ["qemu-img", "info", "-U", "--backing-chain", "--output=json", "-f", format, path]
     layers = []
-    for info in json.loads(runner.run(argv).stdout):
-        bitmaps = info.get("format-specific", {}).get("data", {}).get("bitmaps", ())
-        sizes = info["virtual-size"], info.get("actual-size", 0)
-        names = tuple(bitmap["name"] for bitmap in bitmaps)
-        layers.append(Layer(info["filename"], info["format"], *sizes, names))
-    return [layer for layer in layers if overlays.base_of(layer.path) == overlays.base_of(path)]
+    for it in chains.walk(path, format):
+        image = guard.image(it.path, it.format)
+        bitmaps = guard.bitmaps(runner, image) if it.header.has_bitmaps else {}
+        layers.append(Layer(it.path, it.format, it.size, it.used, tuple(bitmaps)))
+        if not overlays.layer_of(it.path):
+            break
+    return layers
 
 
 def create(runner: Runner, path: str, below: Layer, size: int = 0) -> None:
     """Make the empty overlay ``path`` on the file beside it that has the name of ``below``."""
     files.opened(path, "create").close()
-    argv = ["qemu-img", "create", "-q", "-f", overlays.FORMAT, *_backing(below), path]
-    runner.run([*argv, str(size or below.size)])
-    chain(runner, path)  # fails if QEMU cannot follow the name
+    options = ["-q", "-f", overlays.FORMAT, *_backing(below)]
+    guard.run(runner, "create", *options, Path(path), str(size or below.size))
+    chain(runner, path)  # fails if QEMU could not follow the name
     files.sync(path)
     files.sync(Path(path).parent)
 
@@ -68,25 +68,34 @@ def drop_bitmaps(runner: Runner, layers: Sequence[Layer]) -> None:
     """Make the next backup a full one. From the top: a bitmap counts while the top has it."""
     for layer in layers:
         for name in layer.bitmaps:
-            runner.run(["qemu-img", "bitmap", "--remove", "-f", layer.format, layer.path, name])
+            guard.run(runner, "bitmap", "--remove", guard.image(layer.path, layer.format), name)
 
 
-def merge(runner: Runner, layers: Sequence[Layer], index: int, on_percent: OnProgress) -> None:
-    """Write ``layers[index]`` into the next file, and put the one above it there. No VM may run."""
+def merge(
+    runner: Runner,
+    layers: Sequence[Layer],
+    index: int,
+    on_percent: OnProgress,
+    places: Sequence[str],
+) -> None:
+    """Write ``layers[index]`` into the next file, and put the one above it there. No VM may run.
+
+    A base may have backing files in ``places``.
+    """
+    image = chains.image(layers[index].path, overlays.FORMAT, places)
     drop_bitmaps(runner, layers)
     below = layers[index + 1]
-    argv = ["qemu-img", "commit", "-p", "-d", "-f", overlays.FORMAT, layers[index].path]
     percents = [0]
 
     def on_output(text: str) -> None:
         percents.extend(map(int, re.findall(r"\((\d+)\.\d+/100%", text)))
         on_percent(percents[-1])
 
-    runner.follow(argv, on_output, timeout=STALL_SECONDS)
+    guard.follow(runner, ["commit", "-p", "-d", image], on_output)
     files.sync(below.path)
     if index:
-        above = layers[index - 1].path
-        runner.run(["qemu-img", "rebase", "-f", overlays.FORMAT, *_backing(below), above])
+        above = Path(layers[index - 1].path)
+        guard.run(runner, "rebase", "-f", overlays.FORMAT, *_backing(below), above)
 
 
 def _backing(below: Layer) -> list[str]:
