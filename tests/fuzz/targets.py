@@ -285,6 +285,7 @@ def _backup_layer(data):
 def _image(data):
     with disk(data) as read:
         format_image.identify(read(0, format_image.HEADER), DISK_SIZE)
+        format_image.qcow2_header(read)
         format_image.is_whole_qcow2(read, DISK_SIZE)
         format_vmdk.is_whole(read, DISK_SIZE)
 

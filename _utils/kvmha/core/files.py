@@ -19,7 +19,7 @@ import stat
 import tempfile
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
-from pathlib import Path
+from pathlib import Path, PosixPath
 from typing import IO, BinaryIO
 
 from kvmha.core import read_only, saved_text
@@ -38,6 +38,13 @@ _FLAGS = {
 _LABEL = "security.selinux"
 _SCRATCH = ("/run/kvmha", "/var/cache/kvmha")
 _MAX_LINKS = 40  # as the kernel: path_resolution(7)
+
+
+class LinkFree(PosixPath):
+    """A path in which no symbolic link is followed, nor in any path that is derived from it.
+
+    For a NAS, whose server can make any link look like root's.
+    """
 
 
 def below(root: Path, path: str) -> Path:
@@ -303,7 +310,7 @@ def _parent(path: str | Path, *, make: int | None = None) -> Iterator[tuple[int,
     folder, name = os.path.split(path)  # pathlib would take longer than the system calls
     if name in ("", "."):
         folder, name = str(Path(path).parent), Path(path).name
-    handle = _walk(folder or ".", make=make)
+    handle = _walk(LinkFree(folder) if isinstance(path, LinkFree) else folder or ".", make=make)
     try:
         yield handle, name
     except OSError as error:
@@ -322,6 +329,8 @@ def _readable(path: str | Path, *, device: bool = False) -> int:
             status = os.stat(name, dir_fd=folder, follow_symlinks=False)
             if not stat.S_ISLNK(status.st_mode):
                 return _opened_plain(path, name, folder, device)
+            if isinstance(path, LinkFree):
+                raise UnsafePath(path, "is a symbolic link")
             if {status.st_uid, os.fstat(folder).st_uid} - _trusted():
                 raise UnsafePath(
                     path, f"is, or leads to, {here}, a symbolic link owned by another user"
@@ -364,6 +373,8 @@ def _walk(path: str | Path, *, make: int | None = None, owner: str = "") -> int:
                 links += 1
                 target = os.readlink("", dir_fd=below)
                 os.close(below)
+                if isinstance(path, LinkFree):
+                    raise UnsafePath(path, f"passes through {name}, a symbolic link")
                 if {status.st_uid, os.fstat(here).st_uid} - _trusted() or links > _MAX_LINKS:
                     raise UnsafePath(
                         path, f"passes through {name}, a symbolic link owned by another user"

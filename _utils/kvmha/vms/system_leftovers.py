@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from kvmha.core import files, values
@@ -18,6 +18,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain
+from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.system_lock import refuse_busy
@@ -90,11 +91,11 @@ def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
             files.remove_folder(folder)
 
 
-def refuse_shared(runner: Runner, spec: ClusterSpec, vm: str, path: str) -> None:
+def refuse_shared(spec: ClusterSpec, vm: str, path: str) -> None:
     """Raise Refused if another VM needs the file or folder ``path`` of ``vm``."""
     for home in (home for home in _homes(spec) if home.name != vm):
         text = files.read(_xml(home)) or ""
-        used = {Path(name).resolve() for name in _needed_by(runner, text)}
+        used = {Path(name).resolve() for name in needed_by(spec, text)}
         if any(it.is_relative_to(Path(path).resolve()) for it in used):
             hint = f"give {home.name} its own copy first"
             raise Refused(f"cannot move {path}: {home.name} uses it too", hint=hint)
@@ -125,30 +126,23 @@ def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str
     texts += libvirt.xmls(list(libvirt.domains())).items()
     texts += [(home.name, files.read(_xml(home)) or "") for home in _homes(spec) if home.name != vm]
     for name, text in texts:
-        yield from ((name, path) for path in _needed_by(runner, text))
+        yield from ((name, path) for path in needed_by(spec, text))
 
 
-def _needed_by(runner: Runner, text: str) -> list[str]:
+def needed_by(spec: ClusterSpec, text: str, pools: Sequence[str] = ()) -> list[str]:
     """Return every path that a domain needs: disks, kernel, firmware, shared folders and so on."""
     named = domain.parse(text).xpath("(//@* | //text())[starts-with(., '/')]")
-    return [*named, *_backing_files(runner, text)]
+    return [*named, *_backing_files(spec, text, pools)]
 
 
-def _backing_files(runner: Runner, text: str) -> Iterator[str]:
+def _backing_files(spec: ClusterSpec, text: str, pools: Sequence[str]) -> Iterator[str]:
     """Yield what the qcow2 disks of a domain stand on; only the XML of a running one names that."""
-    for path in domain.parse(text).xpath("//disk[driver/@type='qcow2']/source/@file"):
+    root = domain.parse(text)
+    for path in root.xpath("//disk[driver/@type='qcow2']/source/@file"):
         if (image := images.inspect(path)) and image.refers:
-            argv = [
-                "qemu-img",
-                "info",
-                "-U",
-                "--backing-chain",
-                "--output=json",
-                "-f",
-                "qcow2",
-                path,
-            ]
-            yield from (layer["filename"] for layer in json.loads(runner.run(argv).stdout))
+            with suppress(Refused):  # the chain has left the storage for VMs
+                members = chains.walk(path, "qcow2", [*chains.places(spec, root), *pools])
+                yield from (member.backing for member in members if member.backing)
 
 
 def _sources(text: str) -> list[str]:

@@ -81,7 +81,7 @@ def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
         raise Refused(f"cannot move {old}: the copy would not be encrypted", hint=hint)
     if copy.converts and copy.stored.xpath("shareable"):
         raise Refused(f"cannot convert {old}: a shareable disk must be raw", hint="undo the edit")
-    leftovers.refuse_shared(Runner(), spec, vm.name, old)
+    leftovers.refuse_shared(spec, vm.name, old)
 
 
 def require_room(spec: ClusterSpec) -> None:
@@ -166,11 +166,13 @@ def _copy_below(runner: Runner, task: Task, old: str, new: str) -> None:
     for layer in below:
         path = overlays.at_layer(new, overlays.layer_of(layer.path))
         files.opened(path, "create").close()
-        runner.follow(
-            ["cp", "--sparse=always", layer.path, path],
-            lambda _: task.report(stage, min(100 * _used(new) // total, 100)),
-            timeout=STALL_SECONDS,
-        )
+        with files.reading(layer.path) as source:  # by its name, cp would follow any link
+            runner.follow(
+                ["cp", "--sparse=always", f"/dev/fd/{source.fileno()}", path],
+                lambda _: task.report(stage, min(100 * _used(new) // total, 100)),
+                timeout=STALL_SECONDS,
+                descriptors=[source.fileno()],
+            )
         files.sync(path)
     layers.create(runner, new, below[0], top.size)
 

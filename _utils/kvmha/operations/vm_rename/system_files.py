@@ -25,6 +25,8 @@ from kvmha.vms.domain import overlays
 from kvmha.vms.domain.desired import build
 from kvmha.vms.domain.desired_disks import RECORD as DISKS
 from kvmha.vms.format_image import identify
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.libvirt.system_dry_run import refusal
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.system_names import Rename
@@ -58,9 +60,12 @@ def due(runner: Runner, spec: ClusterSpec, vm: Vm) -> Rename | None:
     mounts = (it.mount for it in spec.storage.filesystems if it.mount != str(new.parent))
     used = (mount for mount in mounts if folders.named(root, f"{mount}/{folder.name}"))
     rename = Rename(folder.name, vm.name, vm.former_names, (str(new.parent), *used))
+    if reason := refusal(Libvirt(runner), root):
+        hint = f"first correct that with name: {rename.old}, and deploy"
+        raise Refused(f"{rename.old} would not start again: {reason}", hint=hint)
     _refuse_unfinished(spec, replace(vm, name=rename.old))
     for mount in rename.mounts:
-        _refuse_fixed(runner, spec, vm, Path(mount, rename.old), root)
+        _refuse_fixed(spec, vm, Path(mount, rename.old), root)
     return rename
 
 
@@ -124,9 +129,7 @@ def _refuse_unfinished(spec: ClusterSpec, vm: Vm) -> None:
         raise Refused(f"another job on {vm.name} has not finished", hint=hint)
 
 
-def _refuse_fixed(
-    runner: Runner, spec: ClusterSpec, vm: Vm, folder: Path, stored: domain.Element
-) -> None:
+def _refuse_fixed(spec: ClusterSpec, vm: Vm, folder: Path, stored: domain.Element) -> None:
     """Raise Refused if ``folder`` cannot get the name of ``vm``, or something would miss it."""
     new, cannot = folder.with_name(vm.name), f"cannot rename {folder.name}"
     _require_mounted(str(folder.parent))
@@ -134,7 +137,7 @@ def _refuse_fixed(
         if path.exists():
             hint = "choose another name, or move that away if no VM uses it"
             raise Refused(f"{cannot}: {path} already exists", hint=hint)
-    leftovers.refuse_shared(runner, spec, folder.name, str(folder))
+    leftovers.refuse_shared(spec, folder.name, str(folder))
     paths = folders.named(build(spec, vm), str(folder))
     settings = (*map(str, vm.params.values()), *(it.target or "" for it in spec.libvirt.pools))
     if paths := paths | {it for it in settings if Path(it).is_relative_to(folder)}:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
@@ -20,18 +19,18 @@ from kvmha.resources.transition import system_simulation as simulation
 from kvmha.resources.transition.proposal import Edit, no_worse_than
 from kvmha.resources.transition.system import plain, transition
 from kvmha.vms import system_lock as lock
+from kvmha.vms.adopt.system_pending import DEFINITIONS
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_names import Rename
 
 _STATUS = "salt-run kvmha.status"
-_DEFINITIONS = Path("/etc/libvirt/qemu")
 
 
 @looks
 def refuse_defined(here: NodeContext, vm: str) -> None:
     """Raise Refused if libvirt here would keep a name of ``vm``: it allows one for each UUID."""
     for name in here.vm(vm).former_names:
-        if (_DEFINITIONS / f"{name}.xml").exists():
+        if (DEFINITIONS / f"{name}.xml").exists():
             hint = f"on that host: virsh undefine --keep-nvram {name}"
             raise Refused(f"libvirt on {here.node} has its own definition of {name}", hint=hint)
 

@@ -15,7 +15,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
-from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.errors import KvmhaError, Refused, TimedOut, UnsafePath
+from kvmha.core.limits import Limit
+from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import HISTORY, Attempt, History, Identity, Manifest
@@ -24,6 +26,7 @@ from kvmha.vms.schema import Vm
 MANIFEST = "manifest.json"
 _NAME = re.compile(r"\d{8}T\d{6}Z")
 _REMOVAL_SECONDS = 90.0
+_MANIFEST_BYTES = Limit(MIB, hint="choose another backup: salt-run kvmha.vm_backups")
 
 
 def folder_of(cluster: ClusterSpec, vm: str) -> Path:
@@ -32,11 +35,15 @@ def folder_of(cluster: ClusterSpec, vm: str) -> Path:
     if not directory:
         hint = "set vm_backups.directory: see docs/how-to/vm-backups.md"
         raise KvmhaError("the pillar names no directory for backups of VMs", hint=hint)
-    folder = Path(directory, cluster.cluster.first_name, cluster.first_name_of(vm))
     # Unlike stat, opening a folder triggers its automount, and shows what other NFS clients added.
     if not entries(Path(directory)) and not Path(directory).is_dir():
         raise KvmhaError(f"{directory} does not exist", hint="mount it on all nodes")
+    folder = files.LinkFree(
+        Path(directory).resolve(), cluster.cluster.first_name, cluster.first_name_of(vm)
+    )
     entries(folder.parent)
+    if link := next(filter(Path.is_symlink, (folder.parent, folder)), None):
+        raise UnsafePath(link, "is a symbolic link")
     return folder
 
 
@@ -56,7 +63,7 @@ def names(folder: Path) -> list[str]:
 def manifest(folder: Path, name: str) -> Manifest:
     """Return the manifest of a backup; raise KvmhaError if it is missing or damaged."""
     path, hint = folder / name / MANIFEST, f"salt-run kvmha.vm_backups {folder.name}"
-    text = files.read(path) if _NAME.fullmatch(name) else None
+    text = files.read(path, _MANIFEST_BYTES) if _NAME.fullmatch(name) else None
     record = records.parse(Manifest, text, path, hint=f"choose another backup: {hint}")
     if record is None:
         raise KvmhaError(f"{folder / name} is not a backup", hint=hint)

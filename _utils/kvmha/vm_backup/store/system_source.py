@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
-from kvmha.core import files, printable
+from kvmha.core import files, limits, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.records import NewerFormat
 from kvmha.core.values import MIB
@@ -23,7 +23,7 @@ from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.transfer.system_load import Damaged, Layer, damage_mark
 from kvmha.vms.domain import format as domain
 from kvmha.vms.firmware.desired_xml import store_path
-from kvmha.vms.format_image import HEADER, identify
+from kvmha.vms.format_image import HEADER, identify, qcow2_header
 from kvmha.vms.tasks.system_child import Advance, in_child
 
 _XML, _FIRMWARE = "domain.xml", "firmware/"
@@ -32,7 +32,8 @@ _TARGET = r"[a-z]{3,8}"
 _TPM = rf"tpm/tpm(2|1\.2)/\.?{_NAME}"
 _STRAY = rf"{_NAME}_VARS\.[^/]*|tpm/{_NAME}/tpm[^/]*"  # release 1.0 saved an admin's copies too
 _FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{_STRAY})", re.ASCII)
-_LARGEST = 128 * MIB  # of a file that is no disk
+# These files are held in memory. The UEFI variables of an ARM guest have 64 MiB.
+_VARIABLES_BYTES, _TPM_BYTES, _TPM_FILES = 65 * MIB, 4 * MIB, 32
 
 
 @dataclass(frozen=True)
@@ -114,7 +115,7 @@ def check(
     Without ``firmware``, its files are left out.
     """
     own = _Folder(path or folder / chain[0].name, chain[0])
-    lengths, text = own.check_disks(), own.read(_XML).decode(errors="replace")
+    lengths, text = own.check_disks(), own.read(_XML, limits.DOMAIN.most).decode(errors="replace")
     if domain.is_unfinished(text):  # its error would recommend a command from the backup
         raise own.damaged(_XML, "it describes no domain")
     try:
@@ -208,7 +209,7 @@ class _Folder:
         vm = self.manifest.vm
         for name in (store_path(root).rpartition("/")[2], f"{vm}_VARS.fd", f"{vm}_VARS.qcow2"):
             if (file := _FIRMWARE + name) in self.manifest.checksums:
-                data = self.read(file)
+                data = self.read(file, _VARIABLES_BYTES)
                 if refers := identify(data[:HEADER], len(data)).refers:
                     raise self.damaged(file, f"it refers to {refers}")
                 return data
@@ -216,13 +217,18 @@ class _Folder:
 
     def tpm(self) -> dict[str, bytes]:
         """Return the files of the TPM."""
-        names = (file.removeprefix(_FIRMWARE) for file in self.manifest.checksums)
-        return {it: self.read(_FIRMWARE + it) for it in names if re.fullmatch(_TPM, it, re.ASCII)}
+        contents, left = {}, _TPM_BYTES
+        for name in self._tpm_names():
+            contents[name] = self.read(_FIRMWARE + name, left)
+            left -= len(contents[name])
+        return contents
 
-    def read(self, file: str) -> bytes:
-        """Return a small file, verified."""
+    def read(self, file: str, most: int) -> bytes:
+        """Return a file of at ``most`` so many bytes, verified."""
         with self._opened(file) as stream:
-            data = stream.read(min(os.fstat(stream.fileno()).st_size, _LARGEST))
+            if (length := os.fstat(stream.fileno()).st_size) > most:
+                raise self.damaged(file, "it is too large")
+            data = stream.read(length)
         if hashlib.sha256(data).hexdigest() != self.manifest.checksums[file]:
             raise self.damaged(file, "its checksum is wrong")
         return data
@@ -232,6 +238,10 @@ class _Folder:
         hint = f"choose another backup=NAME from: salt-run kvmha.vm_backups {self.path.parent.name}"
         return Damaged(printable.line(f"{self.path / file} is damaged: {why}"), hint=hint)
 
+    def _tpm_names(self) -> list[str]:
+        names = (file.removeprefix(_FIRMWARE) for file in self.manifest.checksums)
+        return [name for name in names if re.fullmatch(_TPM, name, re.ASCII)]
+
     def _check_header(self, disk: SavedDisk) -> tuple[Path, int]:
         file = f"{disk.target}.qcow2"
         expected = f"../{self.manifest.parent}/{file}" if disk.is_incremental else ""
@@ -239,13 +249,11 @@ class _Folder:
             handle = stream.fileno()  # SMB's buffer and read-ahead would take megabytes of each
             os.posix_fadvise(handle, 0, 0, os.POSIX_FADV_RANDOM)
             head, size = os.pread(handle, HEADER, 0), os.fstat(handle).st_size
-            offset, length = int.from_bytes(head[8:16], "big"), int.from_bytes(head[16:20], "big")
-            offset = min(offset, 2 * MIB)  # the name is in the first cluster
-            backing = os.pread(handle, min(length, 1024), offset) if offset else b""
-        image = identify(head[:8] + bytes(8) + head[16:], 0)  # apart from its backing file
+            header = qcow2_header(lambda at, count: os.pread(handle, count, at))
+        image = identify(head, 0)
         if (image.format, image.size) != ("qcow2", disk.size):
             raise self.damaged(file, f"it is no qcow2 image of {disk.size} bytes")
-        if image.refers or backing != expected.encode():
+        if header.has_data_file or header.backing != expected:
             raise self.damaged(file, "it refers to a file outside its chain")
         return self.path / file, size
 
@@ -265,6 +273,8 @@ class _Folder:
         for file in manifest.checksums:
             if not _FILE.fullmatch(file):
                 yield f"it names the file {printable.short(ascii(file))}"
+        if len(self._tpm_names()) > _TPM_FILES:
+            yield f"it names more than {_TPM_FILES} files of a TPM"
         disks = [f"{disk.target}.qcow2" for disk in manifest.disks]
         for file in (_XML, *disks):
             if file not in manifest.checksums:

@@ -24,7 +24,6 @@ from kvmha.vm_backup.store import system_directory as directory
 from kvmha.vm_backup.store.system_draft import Draft, name_at
 from kvmha.vm_backup.store.system_shelf import Shelf
 from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take import system_stopped as stopped
 from kvmha.vm_backup.take import system_turn as turn
 from kvmha.vm_backup.take.format_libvirt import Disk
@@ -34,6 +33,7 @@ from kvmha.vm_backup.take.system_running import Running
 from kvmha.vm_backup.transfer import system_save
 from kvmha.vms.domain.overlays import base_of
 from kvmha.vms.firmware.desired_xml import store_path
+from kvmha.vms.guard import system as guard
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.system_lock import refuse_busy
@@ -266,7 +266,7 @@ class _Backup:
 
     def _save(self, task: Task, source: Source, draft: Draft) -> tuple[SavedDisk, str]:
         disk, runner, parent = source.disk, self.here.runner, self.base.parent
-        size = images.info(runner, source.image)["virtual-size"]
+        size = guard.info(runner, source.image)["virtual-size"]
         sizes = {it.target: it.size for it in parent.disks} if parent else {}
         changes, key = source.changes, f"{disk.target} {size}"
         if changes is not None and (previous := self.base.previous):

@@ -24,7 +24,7 @@ from kvmha.vms.domain.format import Element
 from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
 from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.system_leftovers import _needed_by
+from kvmha.vms.system_leftovers import needed_by
 
 # A copy would decrypt a disk, or end its sharing.
 _COPIABLE = "devices/disk[@device='disk'][not(readonly or shareable or transient or .//encryption)]"
@@ -74,9 +74,9 @@ class Originals:
             for disk in root.xpath("devices/disk[source/@volume]"):
                 with suppress(KvmhaError):
                     disk.find("source").set("file", self._path(disk))
-            found[name] = {
-                Path(it).resolve() for it in _needed_by(self._runner, domain.render(root))
-            }
+            with suppress(KvmhaError):  # a domain with a broken chain cannot lose it
+                paths = needed_by(self._spec, domain.render(root), self._pool_folders)
+                found[name] = {Path(it).resolve() for it in paths}
         return found
 
     def _chain(self, root: Element, disk: Element, path: str) -> list[str]:

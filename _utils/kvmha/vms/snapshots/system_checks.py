@@ -15,6 +15,7 @@ from kvmha.spec.rule_helpers import known
 from kvmha.vms import system_move as moves
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
+from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.snapshots.format_catalogue import Begun, Saved
 from kvmha.vms.snapshots.system_guest import refuse_foreign_leases
 from kvmha.vms.snapshots.system_layers import Layer
@@ -60,6 +61,8 @@ def before_delete(machine: Machine, saved: Saved) -> None:
     """Raise KvmhaError unless ``saved`` can be merged: a full filesystem pauses all its VMs."""
     if _settled(machine) is not None:
         refuse_foreign_leases()
+    else:
+        _refuse_foreign_files(machine)
     room.require(growth(machine, saved.layer), f"merging {saved.name} of {machine.vm.name}")
 
 
@@ -128,6 +131,13 @@ def _settled(machine: Machine) -> Element | None:
             text = f"{vm} writes to {used[base]}, but its XML names {named}"
             raise Refused(text, hint=f"correct {machine.folder}/{vm}.xml")
     return running
+
+
+def _refuse_foreign_files(machine: Machine) -> None:
+    """The merge of a stopped VM opens the whole chain, also below its base."""
+    root = machine.stored()
+    for path, format in sorted(overlays.in_use(root)):
+        chains.image(path, format, chains.places(machine.cluster, root))
 
 
 def _refuse_moving(machine: Machine) -> None:
