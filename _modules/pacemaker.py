@@ -19,6 +19,8 @@ from kvmha.core.values import milliseconds
 from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
+from kvmha.fencing.system_guard import refuse_unsafe
+from kvmha.host import platforms
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
@@ -173,6 +175,9 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
         document = own_document(__pillar__, spec)
         if todo and part == "vms" and not cib_file and not is_part(document):
             system_waiting.spare_busy(load_own(__pillar__, document), todo)
+        if todo and PLANNED not in __pillar__ and not cib_file and not is_part(document):
+            config = platforms.for_grains(__grains__).sbd_config
+            refuse_unsafe(runner, load_own(__pillar__, document), desired, todo, config)
 
     done, left = resources.apply(
         runner,

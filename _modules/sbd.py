@@ -3,11 +3,12 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.fencing import system_sbd
+from kvmha.fencing import system_guard, system_sbd
 from kvmha.fencing import system_watchdog_reset as watchdog_reset
 from kvmha.host import platforms
 from kvmha.host import system as host
 from kvmha.pillar import load_own
+from kvmha.pillar.document import PLANNED
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import disruptive, unless_as_found, user_errors
 
@@ -45,6 +46,8 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
     """Configure SBD on this node. Starts and stops nothing.
 
+    Only a deployment can change the SBD disks of an existing cluster.
+
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
     :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
     :return: The plan that was applied.
@@ -55,7 +58,10 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt ha-host1 sbd.apply
     """
-    return system_sbd.apply_node(Runner(), load_own(__pillar__, spec), _config(), expect).to_dict()
+    cluster = load_own(__pillar__, spec)
+    if PLANNED not in __pillar__:
+        system_guard.refuse_other_disks(cluster, _config())
+    return system_sbd.apply_node(Runner(), cluster, _config(), expect).to_dict()
 
 
 @user_errors

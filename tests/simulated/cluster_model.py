@@ -10,6 +10,7 @@ from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.corosync import format_conf
+from kvmha.fencing.schema import Fencing
 from kvmha.pacemaker import format_crm_mon, format_crm_simulate
 from kvmha.pacemaker.cib import document, history, merge, settings
 from kvmha.pacemaker.cib.history import KEEP
@@ -17,7 +18,7 @@ from kvmha.resources import desired as resources_desired
 from kvmha.resources.transition import system_simulation as system_simulate
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
-from tests.simulated import cib_tools
+from tests.simulated import cib_tools, sbd_model
 from tests.simulated.corosync_settings import Settings, conf_of
 
 # Seconds, roughly as in the lab.
@@ -67,6 +68,7 @@ class Host:
     paused: set[str] = field(default_factory=set)  # VMs that are paused whenever they are here
     starting: set[str] = field(default_factory=set)  # VMs whose start here does not end
     cannot_start: set[str] = field(default_factory=set)
+    sbd: sbd_model.Sbd = field(default_factory=sbd_model.Sbd)
 
 
 @dataclass
@@ -82,6 +84,7 @@ class Cluster:
     stopped: list[str] = field(default_factory=list)  # the VMs that were shut down
     hung: set[str] = field(default_factory=set)  # guests without a heartbeat
     test_files: dict[str, str] = field(default_factory=dict)  # of the validation, by host
+    first_fencing: Fencing | None = None
 
     @classmethod
     def deployed(cls, spec: ClusterSpec, key: bytes) -> Cluster:
@@ -89,14 +92,17 @@ class Cluster:
         wanted = resources_desired.build(spec, "external/sbd")
         root = document.parse(merge.edit(document.EMPTY, wanted)[0])
         root.set("validate-with", "none")  # loading the schema takes longer than all the rest
+        options = root.find("configuration/crm_config")
+        settings.put(options, "cluster_property_set", "have-watchdog", "true")
         for node in spec.nodes:
             root.find("configuration/nodes").append(E.node(id=str(node.id), uname=node.name))
             root.find("status").append(E.node_state(id=str(node.id), uname=node.name))
         written = Settings(conf_of(spec), key)
         hosts = {node.name: Host(node.name, written) for node in spec.nodes}
         files = [path for vm in spec.vms for path in files_of(spec, vm)]
-        cluster = cls(hosts, xml_text.text_of(root), files)
-        for name in hosts:
+        cluster = cls(hosts, xml_text.text_of(root), files, first_fencing=spec.fencing)
+        for name, host in hosts.items():
+            host.sbd.written = spec.fencing.disks
             cluster.start(name)
         cluster.settle()
         return cluster
@@ -132,6 +138,8 @@ class Cluster:
         if not any(other.pacemaker for other in self.hosts.values()):
             for other in self.hosts:
                 self.cib = system_simulate.with_failed(self.cib, other)
+        if not host.running:
+            host.sbd.start()
         host.running, host.pacemaker = host.running or host.written, True
         probed = system_simulate.with_down(self.cib, name)  # nothing is active on a node that joins
         self._membership_changed(system_simulate.with_up(probed, name))
@@ -268,6 +276,8 @@ class Cluster:
             raise Violation(f"{', '.join(sorted(twice))} runs on two hosts")
         if len({host.running.ring for host in self.members if host.running}) > 1:
             raise Violation("the cluster is split: its nodes run with different keys or ciphers")
+        if fault := next(sbd_model.faults(self.hosts, self.cib), ""):
+            raise Violation(fault)
 
     def _membership_changed(self, cib: str, delay: float = _REACTION) -> None:
         root = document.parse(cib)

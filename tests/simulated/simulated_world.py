@@ -36,6 +36,7 @@ from kvmha.vms import system_lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
+from tests.simulated.simulated_fencing import NodeWithFencing
 from tests.simulated.simulated_imports import NodeWithImports
 from tests.simulated.simulated_network_work import NodeWithNetworkWork
 from tests.simulated.simulated_node import Node
@@ -53,6 +54,7 @@ _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
 class Minion(
+    NodeWithFencing,
     NodeWithNetworkWork,
     NodeWithNotifications,
     NodeWithImports,

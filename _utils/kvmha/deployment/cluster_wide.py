@@ -19,6 +19,7 @@ from kvmha.deployment.survey import Answers, StepPlan
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
+SBD_DISKS = "fencing:sbd.disks"
 STOP = "cluster:stop"
 SWITCH = "corosync:authkey@unread"
 
@@ -52,6 +53,12 @@ def needs_restart(addresses: Iterable[str]) -> bool:
     )
 
 
+def is_cold(changes: Sequence[Change]) -> bool:
+    """Return True if the cluster services of all nodes stop for ``changes``."""
+    is_stop = any(change.disruption is Disruption.CLUSTER_STOP for change in changes)
+    return is_stop and needs_restart(change.address for change in changes)
+
+
 def disks(plan: Mapping[str, Any]) -> set[str]:
     """Return the disks that a node's plan rewrites: until then they look like another cluster's."""
     addresses = (Address.parse(change["address"]) for change in plan.get("changes", ()))
@@ -65,18 +72,16 @@ def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
     """
     done = {change.address for change in todo.changes}
     done |= {f"running:{address}" for address in done}
-    is_cold = todo.disruption is Disruption.CLUSTER_STOP and needs_restart(
-        change.address for change in todo.changes
-    )
+    stops_all = is_cold(todo.changes)
     early = {step.id for step in before_start(steps)}
     restarts = {step.id for step in steps if step.function == RESTART}
 
     def rest(step: str, own: StepPlan) -> StepPlan:
-        if is_cold and step in restarts:
+        if stops_all and step in restarts:
             return replace(own, plan=Plan())
         changes = tuple(
             replace(change, disruption=Disruption.NONE)
-            if is_cold and step in early and change.disruption is Disruption.CLUSTER_STOP
+            if stops_all and step in early and change.disruption is Disruption.CLUSTER_STOP
             else change
             for change in own.plan.changes
             if change.address not in done
@@ -84,6 +89,10 @@ def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
         return replace(own, plan=replace(own.plan, changes=changes)) if own.plan else own
 
     return {
-        node: replace(answer, plans={step: rest(step, own) for step, own in answer.plans.items()})
+        node: replace(
+            answer,
+            plans={step: rest(step, own) for step, own in answer.plans.items()},
+            sbd_setup=None if SBD_DISKS in done else answer.sbd_setup,
+        )
         for node, answer in answers.items()
     }

@@ -45,7 +45,7 @@ def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:
     """Return a run of all rows, except those that are foreseen to have no work."""
 
     def is_idle(row: NodeSls | MasterStep) -> bool:
-        steps = row.steps if isinstance(row, NodeSls) else ()
+        steps = row.steps if isinstance(row, NodeSls) else (row,)
         return row.is_foreseen and not any(parts[it.id].pending for it in steps if it.id in parts)
 
     idle: list[str] = []

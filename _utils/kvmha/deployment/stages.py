@@ -96,9 +96,20 @@ def _configuration(spec: ClusterSpec) -> _Rows:
             affects_all=True,
         ),
         MasterStep(
+            "New fencing devices respond",
+            "kvmha_fencing.devices_tested",
+            due_with=("fencing",),
+            is_used=bool(spec.fencing.devices),
+        ),
+        MasterStep(
             "Cluster-wide settings are changed on all nodes at once",
             "kvmha_maintenance.changed_together",
             affects_all=True,
+        ),
+        MasterStep(
+            "SBD reaches nodes with old and new disks",
+            "kvmha_fencing.disks_switched",
+            is_foreseen=True,
         ),
         NodeSls(
             "All nodes are configured",
@@ -118,6 +129,12 @@ def _cluster() -> _Rows:
         _gate("All nodes are members", "quorate", "cluster"),
         MasterStep(
             "Every node runs with its settings", "kvmha.restarted", function=RESTART, drift="in use"
+        ),
+        MasterStep(
+            "The old SBD disks are released",
+            "kvmha_fencing.disks_switched",
+            {"ending": True},
+            is_foreseen=True,
         ),
     )
 

@@ -10,6 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import from_dict
 from kvmha.deployment.steps import Step
+from kvmha.fencing.disk_change import SbdSetup
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 
@@ -41,6 +42,7 @@ class Answer(HostFacts):
     is_recorded: bool = False
     ssh: Mapping[str, Any] = field(default_factory=dict)
     kept: tuple[str, ...] = ()
+    sbd_setup: SbdSetup | None = None
 
     def of(self, step: Step) -> StepPlan:
         """Return the plan of ``step``."""

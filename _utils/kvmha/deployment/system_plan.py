@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
 from kvmha.core.allowance import Allowance
-from kvmha.core.errors import KvmhaError, Problem, texts
+from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.core.garbage import seldom_collected
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync.warnings import single_link
@@ -20,8 +21,9 @@ from kvmha.deployment import system_reinstalled as reinstalled
 from kvmha.deployment.cluster_plan import CLUSTER, Part
 from kvmha.deployment.due import due, everything
 from kvmha.deployment.node_steps import DOMAIN, MEMORY
+from kvmha.deployment.restarts import node_of
 from kvmha.deployment.stages import RESTART, rows, steps
-from kvmha.deployment.steps import NodeSls, Step
+from kvmha.deployment.steps import MasterStep, NodeSls, Step
 from kvmha.deployment.survey import Answers, Survey
 from kvmha.jobs import absence
 from kvmha.jobs import system_excuses as excuses
@@ -42,6 +44,7 @@ from kvmha.observing.problems.grouping import by_node
 from kvmha.observing.problems.status import combined
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.cluster_wide import system_master as cluster_wide_master
+from kvmha.operations.fencing_change import system_master as fencing_change
 from kvmha.operations.filesystem_removal import system_master as filesystem_removal
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.rolling_restart import system_master as restart
@@ -214,7 +217,10 @@ def _after_cluster_wide(
     job: Job, listed: Sequence[Step], planned: Answers
 ) -> tuple[Answers, list[Problem]]:
     """Plan what all nodes take together; return what is left for each, and the obstacles."""
-    todo, reasons = cluster_wide_master.with_impact(job, cluster_wide.of_answers(planned))
+    changes = list(cluster_wide.of_answers(planned))
+    with suppress(Refused):  # reported by the step that switches the disks
+        changes += fencing_change.for_stop(job.cluster, fencing_change.setups_in(planned), changes)
+    todo, reasons = cluster_wide_master.with_impact(job, changes)
     job.master.run.deployment.cluster_wide = todo
     obstacles = [Problem("", reason, code="STOP_REFUSED") for reason in reasons]
     errors = (
@@ -281,21 +287,23 @@ class _MasterSteps:
     problems: list[Problem] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     later: list[str] = field(default_factory=list)
+    restarted: list[str] = field(default_factory=list)
 
     def between(self, of_nodes: Mapping[str, Part]) -> Iterator[tuple[str, Part]]:
         """Yield the ID and the plans of each step of the table that has one."""
         for row in rows(self.job.cluster):
             if isinstance(row, NodeSls):
                 yield from ((step.id, of_nodes[step.id]) for step in row.steps if step.function)
-            elif part := self._plan(row.state, of_nodes.get(row.id, Part({}))):
+            elif part := self._plan(row, of_nodes.get(row.id, Part({}))):
                 yield row.id, part
 
-    def _plan(self, state: str, of_nodes: Part) -> Part | None:
-        """Return the plan of the master's ``state``; None if it only checks or records."""
+    def _plan(self, row: MasterStep, of_nodes: Part) -> Part | None:
+        """Return the plan of the master's ``row``; None if it only checks or records."""
         job, part = self.job, None
         master, pillar, cluster, snapshot = job.master, job.pillar, job.cluster, job.snapshot
         has_all = len(self.planned) == len(master.in_service(cluster))
-        match state:
+        setups = fencing_change.setups_in(self.planned)
+        match row.state:
             case "kvmha_maintenance.nodes_retired":
                 part = self._part(lambda: removal.of_snapshot(master, pillar, cluster, snapshot))
             case "kvmha.authkey_made":
@@ -306,6 +314,12 @@ class _MasterSteps:
                 part = self._part(lambda: Plan.from_dict(cluster_wide_master.plan(master)))
             case "kvmha.restarted":
                 part = self._part(lambda: restart.of_nodes(master, pillar, cluster, of_nodes.plans))
+                self.restarted += map(node_of, part.changes)
+            case "kvmha_fencing.disks_switched" if not row.options:
+                part = self._part(lambda: fencing_change.plan_begin(master, cluster, setups))
+            case "kvmha_fencing.disks_switched" if not self.problems:
+                end = partial(fencing_change.foresee_end, master, cluster, setups, self.restarted)
+                part = self._part(end)
             case "kvmha_maintenance.filesystems_removed":
                 part = self._part(lambda: filesystem_removal.of_job(job))
             case "kvmha.migration_keys_known" if has_all:

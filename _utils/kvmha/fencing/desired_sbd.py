@@ -25,7 +25,7 @@ LOAD = "kernel:module.load"
 NAME_WATCHDOG = "udev:watchdog.name"
 WATCHDOG = "SBD_WATCHDOG_DEV"
 _OURS = "# Managed by kvmha.\n"
-_DISKS = "SBD_DEVICE"
+DISKS = "SBD_DEVICE"
 TWO_DISKS = (
     "two SBD disks are not redundant: if one fails, nodes keep running but cannot be fenced "
     "through the other"
@@ -86,7 +86,7 @@ def settings(spec: ClusterSpec, device: str = "") -> dict[str, str]:
     derived = timeouts.derive(spec)
     delay = whole_seconds(derived.delay_start)
     return {
-        _DISKS: ";".join(sbd.devices),
+        DISKS: ";".join(sbd.devices),
         "SBD_PACEMAKER": "yes",
         "SBD_STARTMODE": "always",
         "SBD_DELAY_START": str(delay) if delay > 1 else "yes",
@@ -98,8 +98,8 @@ def settings(spec: ClusterSpec, device: str = "") -> dict[str, str]:
 
 def same(key: str, old: str, new: str) -> bool:
     """Tell whether two values of ``key`` mean the same to sbd."""
-    if key == _DISKS:
-        return _devices(old) == _devices(new)
+    if key == DISKS:
+        return disks_in(old) == disks_in(new)
     if key in _YES_NO and not (old.isdigit() or new.isdigit()):
         try:
             return boolean(old) == boolean(new)
@@ -144,8 +144,8 @@ def plan_node(spec: ClusterSpec, observed: ObservedNode, config_path: str) -> Pl
     desired = settings(spec, observed.watchdog)
     rule = watchdog.rule(observed.watchdog)
     harmless = (f":{AT_START}", f":{WATCHDOG}") if rule else (f":{AT_START}",)
-    if not (sysconfig.parse(observed.config or "").get(_DISKS) or desired.get(_DISKS)):
-        desired.pop(_DISKS, None)
+    if not (sysconfig.parse(observed.config or "").get(DISKS) or desired.get(DISKS)):
+        desired.pop(DISKS, None)
     differ = sysconfig.diff(config_path, observed.config, desired, disruption=cost, same=same)
     changes = [
         replace(change, disruption=Disruption.NONE) if change.address.endswith(harmless) else change
@@ -317,5 +317,6 @@ def _described(disk: ObservedDevice) -> str:
     return consent.described(disk.signatures)
 
 
-def _devices(text: str) -> list[str]:
-    return [device.strip() for device in text.split(";") if device.strip()]
+def disks_in(text: str) -> tuple[str, ...]:
+    """Return the disks in a value of SBD_DEVICE."""
+    return tuple(device.strip() for device in text.split(";") if device.strip())

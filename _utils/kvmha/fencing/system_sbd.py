@@ -172,6 +172,17 @@ def create(runner: Runner, device: str, timeouts: format_sbd.Timeouts) -> None:
     runner.run(["sbd", "-d", device, *options, "create"], timeout=300)
 
 
+def allocate(runner: Runner, device: str, nodes: Iterable[str]) -> None:
+    """Give each of ``nodes`` a slot on ``device``, unless it has one."""
+    for node in nodes:
+        runner.run(["sbd", "-d", device, "allocate", node])
+
+
+def is_watched(device: str) -> bool:
+    """Return True if sbd on this node has ``device`` open."""
+    return " sbd (pid " in openers.opener(device)
+
+
 def _observe_devices(
     runner: Runner, spec: ClusterSpec, taken: Mapping[str, blockdev.Held]
 ) -> dict[str, desired_sbd.ObservedDevice]:
@@ -191,7 +202,7 @@ def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> desired_s
     others = set(slots) - {node.name for node in spec.nodes}
     is_noted = blockdev.read_note(device) == consent.owner(spec.cluster.name)
     known = is_noted or f'name="cluster-name" value="{spec.cluster.name}"' in host.cib()
-    serves = (bool(others) or not known) and " sbd (pid " in openers.opener(device)
+    serves = (bool(others) or not known) and is_watched(device)
     # While kvmha holds the cluster stopped, sbd cannot vouch for the disk that it has just used.
     serves |= is_noted and services.is_masked("corosync")
     return desired_sbd.ObservedDevice(

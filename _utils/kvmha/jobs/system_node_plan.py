@@ -13,6 +13,7 @@ from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once, one_look
 from kvmha.core.runner import Runner
+from kvmha.core.serialize import to_dict
 from kvmha.corosync import system as corosync
 from kvmha.deployment import cluster_plan, cluster_wide
 from kvmha.deployment.node_steps import DOMAIN, HAS_KEY, LIVE
@@ -20,7 +21,7 @@ from kvmha.deployment.stages import steps
 from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import Answer, answer_of
 from kvmha.disks.system_owners import given_up
-from kvmha.fencing import system_sbd
+from kvmha.fencing import system_sbd, system_setup
 from kvmha.host.desired_packages import unavailable
 from kvmha.host.platforms import Platform
 from kvmha.host.system import unwritable
@@ -109,6 +110,7 @@ def _report(
         "code": fingerprint.fingerprint() if is_first else "",
         "busy": busy,
         "cluster_wide": together,
+        "sbd_setup": to_dict(system_setup.observe(cluster, platform.sbd_config)),
         "kept": kept,
         "notes": notes,
         "node": observed.to_dict(),

@@ -64,6 +64,7 @@ def build(
         owners=owners(spec),
         aside=former(spec),
         initial=initial(spec),
+        bridged=tuple((fencing.SBD_ID, name) for name in fencing.DISK_PARAMS.values()),
         defaults=vms.defaults(spec),
         leavers=retry.leavers(spec) if whole else {},
     )

@@ -13,6 +13,10 @@ from kvmha.resources.parts import op, values
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 
+SBD_ID = f"fencing-{SBD}"
+# Each SBD agent's parameter for its disks. Without it, external/sbd reads the node's sbd settings.
+DISK_PARAMS = {"fence_sbd": "devices", "external/sbd": "sbd_device"}
+
 # What keeps two nodes from fencing each other at once; taken out again at three nodes
 # (SUSE's `crm cluster health sbd` enforces the first three).
 DELAY_MAX = {"pcmk_delay_max": "30s"}
@@ -72,7 +76,7 @@ def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
     delay = timeouts.derive(spec).delay_max
     delays = {"pcmk_delay_max": _seconds(delay)} if delay else {}
     return Resource(
-        id=resource_id(SBD),
+        id=SBD_ID,
         agent=f"stonith:{agent}",
         params=values({**disks, **delays, **_BY_LIST}),
         meta=values(_RECOVERY),
@@ -146,7 +150,7 @@ def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str]]:
         for owner, tag, params in (
             ("crm_config", "cluster_property_set", PRIORITY_DELAY),
             ("rsc_defaults", "meta_attributes", PRIORITY),
-            (resource_id(SBD), "instance_attributes", DELAY_MAX),
+            (SBD_ID, "instance_attributes", DELAY_MAX),
             *(
                 (resource_id(device.name), "instance_attributes", {**DELAY_MAX, **DELAY_BASE})
                 for device in spec.fencing.devices

@@ -17,7 +17,7 @@ from kvmha.resources.shorthands import shorthand
 from kvmha.spec.cluster import ClusterSpec
 
 _HOLDERS = ("group", "clone", "master", "bundle")
-_PROPERTIES = ("stonith-timeout", "stonith-watchdog-timeout", "no-quorum-policy")
+_PROPERTIES = ("stonith-timeout", "stonith-watchdog-timeout", "no-quorum-policy", cib.SBD_BRIDGE)
 
 Pair = tuple[str, str]  # a resource and its base, each by its outermost group or clone
 

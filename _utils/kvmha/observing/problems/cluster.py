@@ -10,7 +10,6 @@ from kvmha.core.plan import DEPLOY
 from kvmha.core.printable import short
 from kvmha.core.values import age
 from kvmha.corosync.quorum import Partition
-from kvmha.fencing.schema import LOST
 from kvmha.host.desired_boot import HINT as WAITING_HINT
 from kvmha.observing.facts.aspects import (
     Authkey,
@@ -201,7 +200,7 @@ def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem("", text, code="LINK_DOWN")
 
 
-def fencing(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+def fencing(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield why a node could not be fenced, and who has to be."""
     for observer, view in status.snapshot.views.items():
         names = ("stonith_enabled", "fencing_enabled")  # until, and since Pacemaker 3.0.2
@@ -217,11 +216,11 @@ def fencing(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         if node.runs_corosync and (watchdog := known(node.watchdog)) and watchdog.sbd is False:
             hint = "run journalctl -b -u sbd on the node"
             yield Problem(node.name, "sbd is not running", hint, "SBD_STOPPED")
-        if _is_lost(spec, node):
-            yield from _unreadable(spec, node)
+        if _is_lost(node):
+            yield from _unreadable(node)
             text = f"{node.name} cannot fence with SBD: too few SBD disks are readable"
             yield Problem("", text, code="SBD_DISKS_LOST")
-        yield from _slots(node, {other.name for other in status.snapshot.nodes})
+        yield from _slots(node, {other.name: _disks(other) for other in status.snapshot.nodes})
 
 
 def fencing_failed(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -231,37 +230,41 @@ def fencing_failed(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem("", f"the last fencing of {proof.node} failed", code="FENCING_FAILED")
 
 
-def disks_spared(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+def disks_spared(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the SBD disks that a node cannot read, while it can still fence with the others."""
     for node in status.snapshot.nodes:
-        if not _is_lost(spec, node):
+        if not _is_lost(node):
             hint = "check the SAN paths: fencing fails if another disk is lost"
-            yield from (replace(problem, hint=hint) for problem in _unreadable(spec, node))
+            yield from (replace(problem, hint=hint) for problem in _unreadable(node))
 
 
-def _lost_disks(spec: ClusterSpec, node: ObservedNode) -> dict[str, str]:
-    reasons = read.unreadable if (read := known(node.sbd_disks)) else {}
-    return {disk: reasons[disk] for disk in spec.fencing.disks if disk in reasons}
+def _lost_disks(node: ObservedNode) -> dict[str, str]:
+    return dict(sorted(read.unreadable.items())) if (read := known(node.sbd_disks)) else {}
 
 
-def _is_lost(spec: ClusterSpec, node: ObservedNode) -> bool:
-    lost = len(_lost_disks(spec, node))
-    return lost > 0 and spec.fencing.level(len(spec.fencing.disks) - lost) == LOST
+def _disks(node: ObservedNode) -> set[str]:
+    """Return the SBD disks that ``node`` uses. During a change, they are not the pillar's."""
+    return {*read.slots, *read.unreadable} if (read := known(node.sbd_disks)) else set()
 
 
-def _unreadable(spec: ClusterSpec, node: ObservedNode) -> Iterator[Problem]:
-    for disk, reason in _lost_disks(spec, node).items():
+def _is_lost(node: ObservedNode) -> bool:
+    lost = len(_lost_disks(node))
+    return lost > 0 and 2 * lost >= len(_disks(node))
+
+
+def _unreadable(node: ObservedNode) -> Iterator[Problem]:
+    for disk, reason in _lost_disks(node).items():
         yield Problem(node.name, f"SBD disk {disk}: {reason}", code="SBD_DISK_UNREADABLE")
 
 
-def _slots(node: ObservedNode, judged: set[str]) -> Iterator[Problem]:
-    """A fenced host that was removed, or is out of service, keeps its message: that is no fault."""
+def _slots(node: ObservedNode, judged: dict[str, set[str]]) -> Iterator[Problem]:
+    """A message is no fault if its host was removed, is out of service, or uses other disks."""
     for disk, slots in read.slots.items() if (read := known(node.sbd_disks)) else ():
         if node.name not in slots:
             text = f"{node.name} has no slot on SBD disk {disk}"
             yield Problem("", text, code="SBD_SLOT_MISSING")
         for name, message in slots.items():
-            if message != "clear" and name in judged:
+            if message != "clear" and name in judged and disk in (judged[name] or {disk}):
                 text = f"SBD slot of {name} on {disk} holds the message {message}"
                 yield Problem("", text, code="SBD_MESSAGE")
 

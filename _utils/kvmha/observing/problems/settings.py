@@ -17,6 +17,7 @@ from kvmha.observing.facts.aspects import (
     Settings,
 )
 from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.pacemaker.cib.document import SBD_BRIDGE
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
 
@@ -151,6 +152,11 @@ def _with_timeouts_in_force(spec: ClusterSpec, snapshot: Snapshot) -> ClusterSpe
 def _properties(spec: ClusterSpec, properties: Mapping[str, str]) -> Iterator[str]:
     least, name = timeouts.derive(spec), "stonith-watchdog-timeout"
     yield from _short(properties, "stonith-timeout", least.stonith_timeout, default="60s")
+    if bridge := properties.get(SBD_BRIDGE):
+        yield (
+            f"a change of the SBD disks is unfinished: fencing needs {bridge.replace(';', ' and ')}"
+            " (hint: salt-run kvmha.deploy allow=cluster_stop)"
+        )
     if spec.fencing.diskless and properties.get(name) != "-1":
         yield from _short(properties, name, least.watchdog_fencing, default="0")
     elif not spec.fencing.diskless and _ms(properties.get(name, "0")) != 0:

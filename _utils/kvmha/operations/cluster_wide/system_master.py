@@ -21,6 +21,7 @@ from kvmha.observing.problems import sickness
 from kvmha.observing.problems.sickness import blocking_tasks
 from kvmha.observing.problems.stopping import resets
 from kvmha.operations.cluster_wide import system_node
+from kvmha.operations.fencing_change import system_master as fencing_change
 from kvmha.operations.node_removal import system_master as removal
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.operations.shutdown.system_node import plan_stop_all
@@ -240,7 +241,11 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
         job.master.progress("writing the new settings")
         job.ask(names[0], system_node.write_disks, addresses)
         minions = [node.minion_id for node in job.cluster.nodes]
-        return require_states(job.master, minions, "kvmha.node.configured")
+        is_unknown = not addresses and {"sbd", "fencing"}.isdisjoint(job.cluster.as_found)
+        has_new_disks = cluster_wide.SBD_DISKS in addresses or is_unknown
+        switched = fencing_change.switch_stopped(job.master, names) if has_new_disks else Plan()
+        made = require_states(job.master, minions, "kvmha.node.configured")
+        return made | {minions[0]: Plan.joined([switched, made.get(minions[0], Plan())])}
     return {}
 
 

@@ -19,13 +19,13 @@ from kvmha.corosync import diff as corosync_diff
 from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
 from kvmha.deployment.restarts import STOP
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.fencing import desired_sbd
 from kvmha.fencing import system_sbd as sbd
+from kvmha.fencing.system_setup import watched
 from kvmha.host import system as host
 from kvmha.host import system_kernel as kernel
 from kvmha.host import system_services as services
@@ -113,10 +113,7 @@ def _takes_all(change: Change) -> bool:
 
 def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
     """Yield the headers with other timeouts, of disks that sbd of this node uses."""
-    used, wanted = (
-        started_with.variables().get("SBD_DEVICE", "").split(";"),
-        desired_sbd.header(spec),
-    )
+    used, wanted = watched() or (), desired_sbd.header(spec)
     for disk in (
         disk for disk in spec.fencing.disks if disk in used and "sbd" not in spec.as_found
     ):
@@ -222,8 +219,7 @@ def _new_header(runner: Runner, spec: ClusterSpec, disk: str) -> None:
     header, slots = sbd.read_disk(disk)
     if header.timeouts != desired_sbd.header(spec):
         sbd.create(runner, disk, desired_sbd.header(spec))
-    for node in dict.fromkeys([*slots, *(node.name for node in spec.nodes)]):
-        runner.run(["sbd", "-d", disk, "allocate", node])
+    sbd.allocate(runner, disk, dict.fromkeys([*slots, *(node.name for node in spec.nodes)]))
 
 
 def _rename_owner(spec: ClusterSpec, disk: str) -> None:

@@ -33,6 +33,7 @@ SECRET = "kvmha-secret"
 
 KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
 LEASE_TIES = ("order-leases-", "colocation-leases-")  # exist while the disk leases move
+SBD_BRIDGE = "kvmha-sbd-bridge"  # a property: the disks that fence while the SBD disks change
 AVOID_SICK = "location-avoid-sick-hosts"
 UPLINK = "location-uplink-"  # begins the ids of the rules that draw VMs to hosts with their uplinks
 
@@ -76,6 +77,7 @@ class DesiredCib:
     ``secrets`` are values that are shown nowhere, whatever has them. ``owners`` names the VM of
     each resource that is there for one VM alone. ``initial`` are parameters, each with its resource
     before it, that only a new resource gets: one that is there keeps what it has.
+    So it does with those in ``bridged``, while the CIB has the property SBD_BRIDGE.
     ``defaults`` are properties, each with the values that kvmha gives it: any other value stays.
     ``leavers`` says of each VM whether it gets a default threshold: see ``thresholds``.
     """
@@ -92,6 +94,7 @@ class DesiredCib:
     secrets: frozenset[str] = frozenset()
     owners: Mapping[str, str] = field(default_factory=dict)
     initial: tuple[tuple[str, str], ...] = ()
+    bridged: tuple[tuple[str, str], ...] = ()
     defaults: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     leavers: Mapping[str, bool] = field(default_factory=dict)
 

@@ -153,6 +153,7 @@ class _Merger(Removal):
             return
         if desired.tag in RESOURCES and current.getparent() is not parent:
             self.move(parent, current)
+        self.drop_former_agent(current, desired)
         self.update(current, desired)
 
     def is_free(self, parent: Any, desired: Any, current: Any) -> bool:

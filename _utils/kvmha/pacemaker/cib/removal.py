@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.about import dependents
 from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.document import LEASE_TIES, DesiredCib
+from kvmha.pacemaker.cib.document import LEASE_TIES, SBD_BRIDGE, DesiredCib
 from kvmha.pacemaker.cib.edits import Edits
 from kvmha.pacemaker.cib.ids import REFERENCES
 from kvmha.pacemaker.cib.match import (
@@ -69,7 +69,9 @@ class Removal(Edits):
 
     def keep_initial(self) -> None:
         """Leave ``initial`` parameters of the resources that are there as they are."""
-        for identity, name in self.desired.initial:
+        marks = self.configuration.findall(f"crm_config/*/nvpair[@name='{SBD_BRIDGE}']")
+        self.claims |= {mark: mark for mark in marks}
+        for identity, name in (*self.desired.initial, *(self.desired.bridged if marks else ())):
             current, desired = self.ids.get(identity), self.in_tree(identity)
             if current is None or desired is None:
                 continue
@@ -146,7 +148,19 @@ class Removal(Edits):
                 return
         for own in naming:
             self.delete(own)
+        for level in self.configuration.findall("fencing-topology/fencing-level"):
+            if identity in level.get("devices", "").split(","):
+                self.delete(level)
         self.delete(element)
+
+    def drop_former_agent(self, current: Any, desired: Any) -> None:
+        """Remove the parameters of a fencing device's old agent, which mean nothing to the new."""
+        if desired.get("class") != "stonith" or current.get("type") == desired.get("type"):
+            return
+        wanted = desired.xpath("instance_attributes/nvpair/@name")
+        for pair in current.findall("instance_attributes/nvpair[@name]"):
+            if pair.get("name") not in wanted and not pair.get("name").startswith("pcmk_"):
+                self.delete(pair)
 
     def drop_rivals(self, current: Any, desired: Any) -> None:
         """Remove values that would count in the place of those that the pillar says.

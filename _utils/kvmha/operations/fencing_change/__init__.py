@@ -1,0 +1,1 @@
+"""Changes of SBD disks and fence devices, during which every node can be fenced."""

@@ -1,0 +1,124 @@
+"""A node's part in a change of the SBD disks or the fence devices."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Plan
+from kvmha.deployment import system_desired_cib as desired_cib
+from kvmha.fencing import system_device_test as device_test
+from kvmha.fencing import system_sbd as sbd
+from kvmha.fencing import system_setup as setup
+from kvmha.fencing.disk_change import SbdSetup
+from kvmha.fencing.schema import LOST
+from kvmha.host import system as host
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import settings, watchdog_wait
+from kvmha.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
+from kvmha.resources import system as resources
+from kvmha.resources.fencing import DISK_PARAMS, SBD_ID
+from kvmha.resources.transition.system import plain, transition
+
+_PROPERTIES = "cluster_property_set"
+
+
+@looks
+def observe(here: NodeContext) -> SbdSetup | None:
+    """Return this node's SBD setup."""
+    config = here.minion.platform.sbd_config
+    return setup.observe(here.cluster, config, pacemaker.query(here.runner))
+
+
+@looks
+def try_devices(here: NodeContext) -> dict[str, str]:
+    """Try the new and changed fence devices from here; return each one's error, or ""."""
+    cib = pacemaker.query(here.runner)
+    return device_test.try_changed(here.runner, here.cluster, cib, _desired(here)) if cib else {}
+
+
+@acts
+def prepare_disks(here: NodeContext, disks: Sequence[str]) -> Plan:
+    """Write the missing headers, and give each node a slot on ``disks``."""
+    _refuse_unknown(here, disks)
+    done = sbd.apply_devices(here.runner, here.cluster)
+    for disk in disks:
+        sbd.allocate(here.runner, disk, [node.name for node in here.cluster.nodes])
+    return done
+
+
+@looks
+def require_slots(here: NodeContext, disks: Sequence[str]) -> None:
+    """Raise KvmhaError unless this node sees the slots that another has prepared."""
+    _refuse_unknown(here, disks)
+    for disk in disks:
+        if here.node not in sbd.read_header(disk)[1]:
+            hint = "check that this name is the same shared disk on all nodes"
+            raise Refused(f"{disk} does not have the new SBD slots", hint=hint)
+
+
+@looks
+def require_watchers(here: NodeContext) -> None:
+    """Raise Refused unless sbd has the pillar's disks open: Pacemaker may have restarted alone."""
+    fencing = here.cluster.fencing
+    if fencing.level(sum(map(sbd.is_watched, fencing.disks))) == LOST:
+        hint = "check the disks; restart this host within kvmha.maintenance, then deploy again"
+        raise Refused(f"sbd does not watch {', '.join(fencing.disks)}", hint=hint)
+
+
+@acts
+def set_bridge(here: NodeContext, disks: Sequence[str]) -> None:
+    """Let the SBD resource write to ``disks``; without any, to the pillar's disks again."""
+
+    def change(root: Any) -> None:
+        resource = settings.resource(root, SBD_ID)
+        agent, listed = resource.get("type"), ";".join(disks) or None
+        value = ",".join(disks or here.cluster.fencing.disks) if agent == "fence_sbd" else listed
+        settings.put(resource, "instance_attributes", DISK_PARAMS[agent], value)
+        settings.put(root.find("configuration/crm_config"), _PROPERTIES, SBD_BRIDGE, listed)
+
+    _refuse_unknown(here, disks)
+    transition(here.runner, plain(here.runner, f"set the disks of {SBD_ID}", change))
+
+
+@acts
+def remove_resource(here: NodeContext) -> Plan:
+    """Replace the SBD resource by the pillar's fencing, in one patch."""
+    return resources.apply(here.runner, _final(here))[0]
+
+
+@acts
+def switch_stopped(here: NodeContext) -> Plan:
+    """Give a stopped node the new disks: in the CIB that it will start with, then in sbd's file."""
+    if setup.watched() is not None:
+        raise Refused("Pacemaker has started on this node", hint="deploy again")
+    if not host.cib():
+        return Plan()
+    in_cib = resources.apply(here.runner, _final(here), cib_file=host.CIB)[0]
+    in_file = sbd.apply_node(here.runner, here.cluster, here.minion.platform.sbd_config)
+    return Plan((*in_cib.changes, *in_file.changes))
+
+
+def _desired(here: NodeContext) -> DesiredCib:
+    return desired_cib.of_cluster(here.minion.pillar, here.minion.grains, here.cluster, "fencing")
+
+
+def _final(here: NodeContext) -> DesiredCib:
+    """Return the pillar's fencing, without anything that only the old setup needed."""
+    desired = _desired(here)
+    former = [
+        *(Former("crm_config", _PROPERTIES, name) for name in (SBD_BRIDGE, *watchdog_wait.NAMES)),
+        *(Former(SBD_ID, "instance_attributes", name) for name in DISK_PARAMS.values()),
+    ]
+    gone = () if here.cluster.fencing.disks else (SBD_ID,)
+    return replace(desired, former=(*desired.former, *former), bridged=(), gone=gone)
+
+
+def _refuse_unknown(here: NodeContext, disks: Sequence[str]) -> None:
+    """A caller must not name other files of the host."""
+    known = {*here.cluster.fencing.disks, *(setup.watched() or ())}
+    if unknown := ", ".join(disk for disk in disks if disk not in known):
+        raise Refused(f"{unknown} is not an SBD disk of this node", hint="salt-run kvmha.plan")
