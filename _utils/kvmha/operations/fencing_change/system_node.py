@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
@@ -22,6 +23,7 @@ from kvmha.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
 from kvmha.resources import system as resources
 from kvmha.resources.fencing import DISK_PARAMS, SBD_ID
 from kvmha.resources.transition.system import plain, transition
+from kvmha.spec.cluster import ClusterSpec
 
 _PROPERTIES = "cluster_property_set"
 
@@ -72,16 +74,18 @@ def require_watchers(here: NodeContext) -> None:
 @acts
 def set_bridge(here: NodeContext, disks: Sequence[str]) -> None:
     """Let the SBD resource write to ``disks``; without any, to the pillar's disks again."""
-
-    def change(root: Any) -> None:
-        resource = settings.resource(root, SBD_ID)
-        agent, listed = resource.get("type"), ";".join(disks) or None
-        value = ",".join(disks or here.cluster.fencing.disks) if agent == "fence_sbd" else listed
-        settings.put(resource, "instance_attributes", DISK_PARAMS[agent], value)
-        settings.put(root.find("configuration/crm_config"), _PROPERTIES, SBD_BRIDGE, listed)
-
     _refuse_unknown(here, disks)
+    change = partial(edit_bridge, here.cluster, disks)
     transition(here.runner, plain(here.runner, f"set the disks of {SBD_ID}", change))
+
+
+def edit_bridge(spec: ClusterSpec, disks: Sequence[str], root: Any) -> None:
+    """Make that change in the CIB ``root``."""
+    resource = settings.resource(root, SBD_ID)
+    agent, listed = resource.get("type"), ";".join(disks) or None
+    value = ",".join(disks or spec.fencing.disks) if agent == "fence_sbd" else listed
+    settings.put(resource, "instance_attributes", DISK_PARAMS[agent], value)
+    settings.put(root.find("configuration/crm_config"), _PROPERTIES, SBD_BRIDGE, listed)
 
 
 @acts
