@@ -12,7 +12,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.disks.format_sbd import Timeouts
-from kvmha.fencing import system_device_test, system_guard, system_sbd, system_setup
+from kvmha.fencing import system_device_test, system_fencer, system_guard, system_sbd, system_setup
 from kvmha.host import system as host
 from kvmha.observing.facts import system_disks
 from kvmha.observing.facts.cib_settings import of_cib
@@ -21,9 +21,11 @@ from kvmha.operations.fencing_change import system_node
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document, merge, watchdog_wait
 from kvmha.pillar import load
+from kvmha.resources import system as resources
 from kvmha.resources.desired import build
+from tests.contract.cluster_of_one import Inside, started
 from tests.contract.test_fencing import NODES, WATCHDOG
-from tests.contract.test_sbd_resource import loop_device
+from tests.contract.test_sbd_resource import loop_device, wait_for
 
 DEBIAN = {"os": "Debian", "os_family": "Debian", "osrelease": "12", "osmajorrelease": 12}
 BOARD = {"name": "board", "agent": "fence_apc", "nodes": list(NODES), "params": {"ssh": True}}
@@ -142,3 +144,19 @@ def test_a_new_agent_is_asked_for_each_port_without_the_old_parameters(spec_with
     assert set((tmp_path / "input").read_text().split()) == {
         *("password=kept-to-itself", "action=monitor", "action=status", "port=7", "port=8")
     }
+
+
+@pytest.mark.slow
+def test_a_running_fencer_writes_to_the_bridge(example, changed, tmp_path, monkeypatch):
+    with loop_device(tmp_path / "a") as old, loop_device(tmp_path / "b") as new, started() as pid:
+        for disk in (old, new):
+            system_sbd.create(Runner(), disk, Timeouts(1, 2, allocate=1))
+            system_sbd.allocate(Runner(), disk, ["elsewhere"])
+        own = {"id": "fencing-sbd", "params": {"sbd_device": old}}
+        spec, node = load(changed(example("minimal"), {"cib": {"resources": [own]}})), Inside(pid)
+        resources.apply(node, build(spec, "external/sbd"))
+        wait_for(node, "Started")
+        monkeypatch.setattr(system_setup, "watched", lambda: (old, new))
+        system_node.set_bridge(NodeContext(node, spec, NODES[0]), [old, new])
+        system_fencer.fence(node, "elsewhere", 40)
+        assert [system_sbd.read_disk(it)[1] for it in (old, new)] == [{"elsewhere": "reset"}] * 2
