@@ -92,7 +92,7 @@ class Cluster:
         wanted = resources_desired.build(spec, "external/sbd")
         root = document.parse(merge.edit(document.EMPTY, wanted)[0])
         root.set("validate-with", "none")  # loading the schema takes longer than all the rest
-        options = root.find("configuration/crm_config")
+        options = root.find("configuration/crm_config")  # as Pacemaker does where sbd runs
         settings.put(options, "cluster_property_set", "have-watchdog", "true")
         for node in spec.nodes:
             root.find("configuration/nodes").append(E.node(id=str(node.id), uname=node.name))

@@ -114,6 +114,9 @@ class NodeWithFencing(Node):
             return super().pacemaker__plan(**kwargs)
         return Plan(merge.edit(self.cluster.cib, self._fencing)[1]).to_dict()
 
+    def rolling_restart__plan_shorter_wait(self) -> Plan:
+        return Plan()
+
     def sls_fencing(self) -> Answer:
         done = self._edit(self._fencing) if self._has_changed else Plan()
         return super().sls_fencing() | state_result("cib", done.to_dict())

@@ -14,7 +14,7 @@ from tests.simulated.scenario_player import interruptions, run
 from tests.simulated.simulated_world import Killed
 
 DEPLOY = "deploy allow=cluster_stop"
-AGENTS = ["external/sbd", "fence_sbd"]
+AGENTS = [slow("external/sbd"), "fence_sbd"]
 HOSTS = ["ha-host1", "ha-host2", "ha-host3"]
 BOARD = {"name": "board", "agent": "fence_ipmilan", "nodes": HOSTS}
 
@@ -96,7 +96,7 @@ def test_a_killed_change_is_continued(edited, agent, new):
     assert not list(interruptions(run(edited("a", new, agent), DEPLOY)))
 
 
-@pytest.mark.parametrize("then", ["a", "b", "c"])
+@pytest.mark.parametrize("then", [slow("a"), "b", slow("c")])
 def test_in_the_middle_a_host_reboots_and_the_pillar_may_change_again(edited, changed, then):
     site = edited("a", "b", "fence_sbd")
     kill_after_first_restart(site)
