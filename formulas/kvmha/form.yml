@@ -779,6 +779,16 @@ kvmha:
         $default: ''
         $match: ([A-Za-z0-9_][\w.\-]*)?
         $help: Name of the virtual machine. For example db1.
+      former_names:
+        $name: Former names
+        $type: edit-group
+        $help: 'Earlier names, oldest first, for ''kvmha.rename_vm''. Keep them: backups and the identity
+          for cloud-init follow the first. For example sql1.'
+        $default: []
+        $prototype:
+          $type: text
+          $default: ''
+          $match: ([A-Za-z0-9_][\w.\-]*)?
       state:
         $name: State
         $type: select

@@ -42,6 +42,7 @@ from kvmha.storage import system_platform
 from kvmha.storage.growth import system_layers
 from kvmha.storage.multipath import system_paths
 from kvmha.vms import system_leftovers
+from kvmha.vms.adopt import system_pending
 from kvmha.vms.domain import system_offers, system_vlans
 from kvmha.vms.domain.desired import find, xml_path
 from kvmha.vms.domain.system import not_done
@@ -161,7 +162,13 @@ def host_facts(
         "platform": platform.name,
         "corosync": corosync.version(runner) or platform.corosync,
         "sbd_runs": system_sbd.runs(runner),
-        "refused": [*map(str, lacking), *given_up(cluster), *unwritable(*_WRITTEN), *untagged],
+        "refused": [
+            *map(str, lacking),
+            *given_up(cluster),
+            *unwritable(*_WRITTEN),
+            *untagged,
+            *system_pending.problems(cluster),
+        ],
         "tcp_over_links": not over_links or dlm_tcp_takes_links(runner),
         **system_host.facts(cluster),
         **system_paths.facts(runner, cluster),
