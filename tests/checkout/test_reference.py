@@ -80,7 +80,7 @@ def test_every_code_of_the_status_is_on_its_page():
         "pacemaker/cib/marks.py",
         "observing/problems/settings.py",
         "observing/views/system_master_status.py",
-        "jobs/system_silence.py",
+        *("jobs/system_silence.py", "migration/system_master_starts.py"),
         *("deployment/preflight.py", "observing/problems/capacity.py", "migration/joining.py"),
         *("deployment/cluster_plan.py", "deployment/system_plan.py", "deployment/running_vms.py"),
     )

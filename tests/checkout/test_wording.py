@@ -24,6 +24,8 @@ VALUES = {
     " and ",  # between the hosts of a sample in the records of drills
     " on ",  # between kind and node in the lock of a VM, which is a stored format
     "The corosync key is installed",  # the ID of a state
+    "Changes nothing",  # in a function's help, where it switches the guard on: ADR 97
+    "error: ",  # virsh's
     "none: ",  # in the documentation of keys, before what an empty list means
 }
 # Attributes that are texts, and functions that return some.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
@@ -67,8 +68,8 @@ def judge(
     here, root = it.here, it.root
     made = {copy.new: PathFacts(there=True, size=copy.size) for copy in here.copies}
     reach = {node: replace(own, paths={**own.paths, **made}) for node, own in it.reach.items()}
-    paths, home = reach[it.host].paths, _home(spec, it)
-    item = adopt.entry(replace(spec, storage=home), root, it.host, paths)
+    paths = reach[it.host].paths
+    item = _entry(document, spec, it, paths)
     whole, is_known = adopt.with_vm(document, item)
     reasons = list(obstacles.of_domain(it.name, it.observed, it.host, live=live))
     is_adopted = here.resource == "managed" and not here.persistent
@@ -93,6 +94,18 @@ def judge(
         notes += [f"for the pillar, under vms: {yaml_line(item)}", *_afterwards(spec, it)]
     todo = adopt.plan(bigger, vm, it.host, here, notes, live=live)
     return reasons or Case(vm, it.host, live, todo, item)
+
+
+def _entry(
+    document: Mapping[str, Any], spec: ClusterSpec, it: Candidate, paths: Mapping[str, PathFacts]
+) -> dict[str, Any]:
+    item = adopt.entry(replace(spec, storage=_home(spec, it)), it.root, it.host, paths)
+    with suppress(KvmhaError):  # the verdict reports an invalid entry
+        bigger = load(adopt.with_vm(document, item)[0])
+        vm = domain_desired.find(bigger, it.name)
+        if adopt.differs_from_defaults(bigger, vm, it.root):
+            return item | {"domain": {**item.get("domain", {}), "whole": True}}
+    return item
 
 
 def _home(spec: ClusterSpec, it: Candidate) -> Storage:

@@ -22,6 +22,7 @@ from tests.conftest import ROOT
 CASES = sorted((ROOT / "tests/cases/adopt").iterdir())
 HOST = "ha-host1"
 LIVE = ROOT / "tests/cases/adopt/running_goes_on_live"
+LSI = '<controller type="scsi" index="0" model="lsilogic"/>'
 XML = (LIVE / "domain.xml").read_text()
 
 
@@ -62,6 +63,21 @@ def test_case_says(case, example):
 def test_a_vm_that_a_failover_would_change_is_refused(example, here, reason):
     assert not told(LIVE, example("lab"), running=XML).startswith("refused")
     assert reason in told(LIVE, example("lab"), **here).partition("refused:")[2]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ('offset="utc"', 'offset="localtime"'),
+        ('<serial type="pty">', '<serial type="dev"><source path="/dev/ttyS0"/>'),
+        ('<memballoon model="virtio"/>', '<memballoon model="none"/>'),
+        ('"vda" bus="virtio"/>\n    </disk>', f'"sda" bus="scsi"/></disk>{LSI}'),
+    ],
+)
+def test_an_adopted_vm_keeps_its_hardware(example, old, new):
+    assert old in XML
+    lines = told(LIVE, example("lab"), xml=XML.replace(old, new)).splitlines()
+    assert [":disk[" in line for line in lines if "next VM start" in line] == [True, True]
 
 
 def test_an_entry_with_other_disks_is_refused(example):

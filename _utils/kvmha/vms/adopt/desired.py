@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core import values
@@ -22,6 +22,7 @@ from kvmha.vms.adopt.copies import Copy
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
+from kvmha.vms.domain.schema import Domain
 from kvmha.vms.firmware import desired_xml as firmware
 from kvmha.vms.libvirt import migration_blockers
 from kvmha.vms.schema import Vm
@@ -205,7 +206,19 @@ def entry(
         if target != next(name for name in names if name not in usual):
             disk["target"] = target
         usual.add(target)
+    for model in root.xpath(
+        "devices/controller[@type='scsi'][@index='0']/@model[.!='virtio-scsi']"
+    ):
+        devices = item.setdefault("domain", {}).setdefault("devices", {})
+        devices["controllers"] = [{"type": "scsi", "index": 0, "model": str(model)}]
     return item | ({"migrate": False} if _ties_to_host(root) else {})
+
+
+def differs_from_defaults(spec: ClusterSpec, vm: Vm, root: Any) -> bool:
+    """Return True if ``root`` needs ``domain.whole`` to keep its clock, serial port and so on."""
+    whole = replace(vm, domain=replace(vm.domain or Domain(), whole=True))
+    kept, usual = (domain.diff(vm.name, root, adopted_xml(spec, it, root)) for it in (whole, vm))
+    return len(kept) < len(usual)
 
 
 def plan(

@@ -74,9 +74,10 @@ class Originals:
             for disk in root.xpath("devices/disk[source/@volume]"):
                 with suppress(KvmhaError):
                     disk.find("source").set("file", self._path(disk))
-            with suppress(KvmhaError):  # a domain with a broken chain cannot lose it
+            paths = root.xpath("devices/disk//source/@file | devices/disk//source/@dev")
+            with suppress(KvmhaError):  # its broken chain is no obstacle for another VM
                 paths = needed_by(self._spec, domain.render(root), self._pool_folders)
-                found[name] = {Path(it).resolve() for it in paths}
+            found[name] = {Path(it).resolve() for it in paths}
         return found
 
     def _chain(self, root: Element, disk: Element, path: str) -> list[str]:

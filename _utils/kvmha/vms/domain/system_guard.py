@@ -72,8 +72,8 @@ def check_usb_ids(new: Element, old: Element | None) -> list[str]:
 
 def _unknown_cpu(libvirt: Libvirt, new: Element, old: Element | None) -> str:
     """libvirt looks up the model only after the point at which a dry run ends."""
-    model = new.xpath(_MODEL)
-    if model and (old is None or model != old.xpath(_MODEL)):
+    model, before = new.xpath(_MODEL), "" if old is None else old.xpath(_MODEL)
+    if model and model != before:
         with suppress(CommandFailed):
             if model not in libvirt.cpu_models("x86_64"):
                 return f"the CPU model {model} is not in the list of virsh cpu-models x86_64"
