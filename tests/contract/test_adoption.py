@@ -17,7 +17,6 @@ def test_only_files_and_devices_where_disks_may_be_are_told(tmp_path, example, c
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(mount)}))
     around = f"{mount}/../other.raw"
     asked = [str(disk), str(other), around, str(mount), "/dev/null", "/dev/--help"]
-    answer = adoption.reach(Runner(), spec, asked, ["../../../tmp"], [])
-    assert answer.bridges == ()
-    assert answer.paths.pop(str(disk)).size == 4096
-    assert answer.paths == {path: PathFacts() for path in asked[1:]}
+    answer = adoption.facts(Runner(), spec, asked)
+    assert answer.pop(str(disk)).size == 4096
+    assert answer == {path: PathFacts() for path in asked[1:]}

@@ -21,7 +21,6 @@ from kvmha.operations.vm_relocation import system_plan as relocation_plan
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt.system_blocks import Blocks
 
 
@@ -53,7 +52,7 @@ def as_state(master: Master) -> dict[str, Any]:
             copied = job.task(node, copy, vm, allow.to_dict())
             done[node] = Plan.joined([done.get(node, Plan()), copied])
             if any(map(relocation_plan.is_relocation, copied.changes)):
-                job.ask_each(master.in_service(cluster), link_tpm, vm)
+                job.ask_each(master.in_service(cluster), relocation.link_tpm, vm)
         except KvmhaError as error:
             errors.append(str(error))
     whole = Plan.joined(done.values())
@@ -85,10 +84,3 @@ def copy(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
         here.runner, blocks, here.cluster, here.vm(vm), here.tell, node=here.node
     )
     return Plan.joined([moved, copied])
-
-
-@lasts
-def link_tpm(here: NodeContext, vm: str) -> Plan:
-    """Point this host at the TPM in the new folder of ``vm``, so that it can migrate to here."""
-    firmware.apply(here.runner, replace(here.cluster, vms=(here.vm(vm),)))
-    return Plan()

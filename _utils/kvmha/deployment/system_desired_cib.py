@@ -1,4 +1,4 @@
-"""The CIB that a document asks for, with the agents and the kernel of this node."""
+"""The CIB that a document asks for, or the part of it that can be written now."""
 
 from __future__ import annotations
 
@@ -7,23 +7,17 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
-from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
 from kvmha.deployment import system_waiting
-from kvmha.host import platforms
-from kvmha.host import system_kernel as kernel
-from kvmha.host.system_homes import housed
+from kvmha.jobs.system_cluster_cib import agent_types, of_cluster
 from kvmha.pacemaker.cib import masking
 from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.system_agents import Catalogue
 from kvmha.pillar import load_own, load_part
 from kvmha.pillar.document import own_document, secrets_of
 from kvmha.resources import desired
-from kvmha.resources.system_agent_types import Typed
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import is_part
-from kvmha.vms.libvirt.system_migration_default import on_this_host
 
 _Data = Mapping[str, Any]
 
@@ -34,19 +28,8 @@ def of_document(pillar: _Data, grains: _Data, spec: _Data | None, part: str) -> 
     if not is_part(document):
         return of_cluster(pillar, grains, load_own(pillar, document), part)
     export = load_part(document)
-    secrets, types = masking.values(secrets_of(pillar)), _types(export.agents)
+    secrets, types = masking.values(secrets_of(pillar)), agent_types(export.agents)
     return desired.of_words(export.cib, unmanaged=export.unmanaged, secrets=secrets, types=types)
-
-
-@once_per_look
-def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) -> DesiredCib:
-    """Return the CIB of ``cluster`` up to the stage ``part``."""
-    agent = platforms.for_grains(grains).fencing_agent
-    secrets, types = masking.values(secrets_of(pillar)), _types(cluster.agents)
-    several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
-    sctp = several and kernel.speaks_sctp()
-    cluster = on_this_host(housed(cluster)) if part == "vms" else housed(cluster)
-    return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
 
 
 def startable(
@@ -92,7 +75,3 @@ def of_one_vm(pillar: _Data, grains: _Data, cluster: ClusterSpec, vm: str) -> De
         secrets=whole.secrets,
         leavers=leavers,
     )
-
-
-def _types(mistakes: str) -> Typed:
-    return Typed(Catalogue(Runner()), refuse=mistakes == "refuse")

@@ -9,11 +9,11 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import InvalidInput
 from kvmha.core.typed_values import duration_of
-from kvmha.deployment import system_desired_cib
 from kvmha.drills import scenarios
 from kvmha.drills.expectations import Setting
 from kvmha.drills.system_master import _unlabelled
 from kvmha.host import system as host
+from kvmha.jobs import system_cluster_cib
 from kvmha.migration.offers import Offer
 from kvmha.observing.problems import gates
 from kvmha.pacemaker.cib import merge
@@ -100,13 +100,13 @@ def cib_on_gfs2(spec, tmp_path, monkeypatch):
     """Return the CIB that a node wants. A file stands in for SELinux, and a folder for GFS2."""
     monkeypatch.setattr(system_selinux, "ENFORCE", tmp_path / "enforce")
     monkeypatch.setattr(host, "CIB", tmp_path / "cib.xml")
-    monkeypatch.setattr(system_desired_cib, "_types", lambda _: None)
+    monkeypatch.setattr(system_cluster_cib, "agent_types", lambda _: None)
     (tmp_path / "enforce").write_text("1")
 
     def cib(keys):
         cluster = spec(GFS2 | {"storage.filesystems[0].mount": str(tmp_path)} | keys)
         grains = {"os_family": "Debian", "os": "Debian", "osmajorrelease": 13, "osrelease": "13"}
-        return merge.merge(EMPTY, system_desired_cib.of_cluster({}, grains, cluster, "vms")).text
+        return merge.merge(EMPTY, system_cluster_cib.of_cluster({}, grains, cluster, "vms")).text
 
     return cib
 

@@ -10,13 +10,13 @@ from typing import Any
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.deployment import system_desired_cib as desired_cib
 from kvmha.fencing import system_device_test as device_test
 from kvmha.fencing import system_sbd as sbd
 from kvmha.fencing import system_setup as setup
 from kvmha.fencing.disk_change import SbdSetup
 from kvmha.fencing.schema import LOST
 from kvmha.host import system as host
+from kvmha.jobs.system_cluster_cib import of_cluster
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import settings, watchdog_wait
 from kvmha.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
@@ -107,7 +107,7 @@ def switch_stopped(here: NodeContext) -> Plan:
 
 
 def _desired(here: NodeContext) -> DesiredCib:
-    return desired_cib.of_cluster(here.minion.pillar, here.minion.grains, here.cluster, "fencing")
+    return of_cluster(here.minion.pillar, here.minion.grains, here.cluster, "fencing")
 
 
 def _final(here: NodeContext) -> DesiredCib:

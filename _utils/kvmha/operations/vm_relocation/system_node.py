@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
+from kvmha.calls.system_node_calls import NodeContext, lasts
 from kvmha.core import files
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
@@ -29,6 +29,7 @@ from kvmha.vms import system_folder as folders
 from kvmha.vms import system_move as moves
 from kvmha.vms import system_running_disks as running_disks
 from kvmha.vms import system_seed as seeds
+from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots.system_machine import Machine
@@ -59,6 +60,13 @@ def move(here: NodeContext, name: str, allow: AllowanceLike) -> Plan:
             _restart(here, name, todo)
         task.conclude(f"{name} is in {new}")
     return todo
+
+
+@lasts
+def link_tpm(here: NodeContext, vm: str) -> Plan:
+    """Point this host at the TPM in the new folder of ``vm``, so that it can migrate to here."""
+    firmware.apply(here.runner, replace(here.cluster, vms=(here.vm(vm),)))
+    return Plan()
 
 
 def _move(

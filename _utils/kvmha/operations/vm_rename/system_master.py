@@ -8,10 +8,10 @@ from typing import Any
 from kvmha.calls.system_node_calls import vm_named
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
-from kvmha.deployment.system_copies import link_tpm
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.operations.vm_relocation.system_node import link_tpm
 from kvmha.operations.vm_rename.system_node import plan_rename, refuse_defined, rename
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.schema import Vm

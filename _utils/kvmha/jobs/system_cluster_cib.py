@@ -1,0 +1,38 @@
+"""The CIB of a whole cluster, with the agents and the kernel of this node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from kvmha.core.memo import once_per_look
+from kvmha.core.runner import Runner
+from kvmha.host import platforms
+from kvmha.host import system_kernel as kernel
+from kvmha.host.system_homes import housed
+from kvmha.pacemaker.cib import masking
+from kvmha.pacemaker.cib.document import DesiredCib
+from kvmha.pacemaker.system_agents import Catalogue
+from kvmha.pillar.document import secrets_of
+from kvmha.resources import desired
+from kvmha.resources.system_agent_types import Typed
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.libvirt.system_migration_default import on_this_host
+
+_Data = Mapping[str, Any]
+
+
+@once_per_look
+def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) -> DesiredCib:
+    """Return the CIB of ``cluster`` up to the stage ``part``."""
+    agent = platforms.for_grains(grains).fencing_agent
+    secrets, types = masking.values(secrets_of(pillar)), agent_types(cluster.agents)
+    several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
+    sctp = several and kernel.speaks_sctp()
+    cluster = on_this_host(housed(cluster)) if part == "vms" else housed(cluster)
+    return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
+
+
+def agent_types(mistakes: str) -> Typed:
+    """Return the checker of parameters; ``mistakes`` is the pillar's ``agents``."""
+    return Typed(Catalogue(Runner()), refuse=mistakes == "refuse")
