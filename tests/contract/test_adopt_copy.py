@@ -153,6 +153,14 @@ def test_a_definition_that_has_missed_the_switch_follows(host, monkeypatch):
     host.assert_copied()
 
 
+def test_a_copy_that_the_guest_may_have_written_is_never_deleted(host, monkeypatch):
+    stale = host.virsh("dumpxml old1; start old1")
+    kill_after(host, monkeypatch, "--pivot")
+    host.virsh("resume old1; destroy old1; define /dev/stdin", xml=stale)
+    host.copy()
+    assert len(list(host.home.glob("vda.qcow2.unused-*"))) == 1
+
+
 def test_a_stopped_vm_is_not_opened_with_a_backing_file_outside_the_storage(host, tmp_path_factory):
     (other := tmp_path_factory.mktemp("host") / "marker").write_text("of the host")
     disks.run("qemu-img", "rebase", "-u", f"-b{other}", "-Fraw", str(host.local / "top.qcow2"))

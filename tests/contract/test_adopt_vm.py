@@ -106,6 +106,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert process_of(cluster, "stays1") == process
     copy = f"{cluster.store}/stays1/hda.qcow2"
     assert copy in cluster.run(f"{VIRSH} domblklist stays1")
+    assert " disk[hda]." in cluster.run(f"{VIRSH} dumpxml stays1")  # the pillar may unplug it
     assert copy in cluster.run(f"cat {cluster.store}/stays1/stays1.xml")
     assert f"the original of hda is kept as {disk}.before-kvmha" in done["notes"]
     assert cluster.run("crm_attribute --name stonith-timeout --query --quiet") == "99s\n"

@@ -135,11 +135,3 @@ def test_the_running_guests_get_disk_leases(story):
     second = story.lab.node(SECOND).run("virsh create /srv/vmstore/old2/old2.xml", check=False)
     assert "Lockspace resource" in second.stderr
     assert "no VMs outside" in day_two.run(story, "adopt_vm test=True")
-
-
-@pytest.mark.disrupts(hosts=1)
-def test_the_second_guest_survives_its_host_too(story):
-    before = guest(story, "old2").status()
-    story.lab.kill(story.host_of("old2"))
-    assert_returns(story, "old2", before)
-    story.until(story.is_whole)

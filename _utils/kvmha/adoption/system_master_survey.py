@@ -76,7 +76,7 @@ def listing(master: Master, node: str = "", filesystem: str = "") -> dict[str, A
                 "host": it.host,
                 "state": it.here.state,
                 "bytes_to_copy": sum(copy.needs for copy in it.here.copies),
-                "obstacles": [] if isinstance(verdict, Case) else verdict,
+                "obstacles": [] if isinstance(verdict, Case) else verdict.obstacles,
                 "preview": command_line("adopt_vm", it.name, *options, "test=True"),
             }
         )

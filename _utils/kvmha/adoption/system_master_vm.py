@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.adoption import system_node_vm as node_vm
 from kvmha.adoption.system_master_survey import examined, require_filesystem
 from kvmha.adoption.system_node_steps import rehearse, take
-from kvmha.adoption.verdict import Candidate, judge
+from kvmha.adoption.verdict import Candidate, Refusal, judge
 from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
@@ -77,10 +77,14 @@ def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "")
         f"{out} is in maintenance, without the shared storage (hint: {end_command(out)})"
         for out in job.snapshot.out_of_service
     ]
-    reasons = list(_of_cluster(job, verdict)) if isinstance(verdict, adopt.Case) else verdict
-    if isinstance(verdict, adopt.Case) and not reasons:
-        return verdict
-    raise Refused("\n  ".join([f"{name} is not adopted:", *(absent or reasons)]))
+    if isinstance(verdict, adopt.Case):
+        if not (reasons := list(_of_cluster(job, verdict))):
+            return verdict
+        verdict = Refusal(reasons)
+    lines = [f"{name} is not adopted:", *(absent or [*verdict.obstacles, verdict.entry])]
+    if candidate.here.is_unfinished and candidate.here.state == "paused":
+        lines.append(f"{name} is paused (hint: see docs/how-to/adopt-vm.md#after-a-failure)")
+    raise Refused("\n  ".join(filter(None, lines)))
 
 
 def _of_cluster(job: Job, case: adopt.Case) -> Iterator[str]:
@@ -91,11 +95,11 @@ def _of_cluster(job: Job, case: adopt.Case) -> Iterator[str]:
         yield f"{host} has not mounted {mount} (hint: {DEPLOY})"
     elif "resource" in (steps := adopt.steps_of(case.todo)):
         todo = job.ask(host, rehearse, vm, case.snippet, steps)
-        hint = "salt-run kvmha.status; free some memory with kvmha.move_vm"
+        hint = "salt-run kvmha.status; check its prefer and avoid, and the free memory"
         _, hosts = todo.placement.get(f"vm-{vm}", ((), (host,)))
         if others := sorted({*todo.interrupted} - {vm}):
             yield f"Pacemaker would interrupt {', '.join(others)} for it (hint: {hint})"
-        elif case.live and host in case.vm.prefer[:1] and host not in hosts:
+        elif case.live and host not in hosts and (case.vm.prefer or host in case.vm.avoid):
             yield f"Pacemaker would not leave it on {host} (hint: {hint}, or omit live=True)"
 
 

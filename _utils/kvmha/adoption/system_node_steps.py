@@ -30,6 +30,7 @@ from kvmha.vms.adopt.system_copy import Transfer
 from kvmha.vms.adopt.system_originals import Originals
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.merge import asked_memory, marker, owned
 from kvmha.vms.domain.system_guard import require_accepted
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_claims import refuse_taken
@@ -71,6 +72,8 @@ def write_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> str:
     """Write the domain XML, merged with ``item``, to the VM's filesystem; return its path."""
     path, root = _checked_xml(here, vm, item)
     files.write(path, domain.render(root), mode=0o600)
+    if (libvirt := Libvirt(here.runner)).is_active(vm):  # so that the pillar can unplug devices
+        libvirt.change(vm, "metadata", xml=marker(owned(root), asked_memory(root), ()))
     return path
 
 
@@ -119,7 +122,8 @@ def _manage(here: NodeContext, vm: str, *, live: bool) -> None:
 
     if live:
         eventually(unseen, timeout=here.cluster.deadlines.resources / 1000, interval=1)
-    adopt_system.manage(here.runner, f"vm-{vm}")
+    allow = Disruption.RELOAD if live else Disruption.RESOURCE_RESTART
+    adopt_system.manage(here.runner, f"vm-{vm}", allow)
 
 
 def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:

@@ -61,24 +61,34 @@ class Candidate:
         return replace(whole, things=things)
 
 
+@dataclass(frozen=True)
+class Refusal:
+    """The ``obstacles``. Some are solved in the pillar, with the VM's ``entry`` if it has one."""
+
+    obstacles: list[str]
+    entry: str = ""
+
+
 def judge(
     document: Mapping[str, Any], spec: ClusterSpec, it: Candidate, *, live: bool
-) -> Case | list[str]:
+) -> Case | Refusal:
     """Return the adoption, or all its obstacles."""
     here, root = it.here, it.root
     made = {copy.new: PathFacts(there=True, size=copy.size) for copy in here.copies}
     reach = {node: replace(own, paths={**own.paths, **made}) for node, own in it.reach.items()}
     paths = reach[it.host].paths
+    avoided = {node for vm in spec.vms if vm.name == it.name for node in vm.avoid}
+    reach = {node: own for node, own in reach.items() if node not in avoided}
     item = _entry(document, spec, it, paths)
     whole, is_known = adopt.with_vm(document, item)
     reasons = list(obstacles.of_domain(it.name, it.observed, it.host, live=live))
     is_adopted = here.resource == "managed" and not here.persistent
     if not is_adopted:
-        reasons += [*obstacles.of_parts(spec, root, reach), *_shortages(spec, it)]
+        reasons += [*obstacles.of_parts(spec, root, reach), *_shortages(it, avoided)]
         if document.get("unmanaged") == "remove" and not is_known:
             reasons.append(
                 "the VM is not in the pillar, which sets unmanaged: remove, so the next deployment "
-                f"would remove it (hint: add it to vms first: {yaml_line(item)})"
+                "would remove it (hint: add the preview's entry to vms first)"
             )
     live = live and here.runs
     try:
@@ -87,13 +97,17 @@ def judge(
         notes = [] if is_adopted else [*adopt.notes(bigger, vm, root, live=live), *_warnings(it)]
         reasons += [] if is_adopted or reasons else obstacles.of_entry(bigger, vm, root, paths)
     except InvalidInput as error:
-        return reasons or [f"its entry would be invalid: {text}" for text in texts(error.problems)]
+        invalid = [f"its entry would be invalid: {text}" for text in texts(error.problems)]
+        return Refusal(reasons or invalid)
     except KvmhaError as error:
-        return reasons or [str(error)]
+        return Refusal(reasons or [str(error)])
+    entry = f"for the pillar, under vms: {yaml_line(item)}"
+    if reasons:
+        return Refusal(reasons, entry)
     if not (is_adopted and is_known):
-        notes += [f"for the pillar, under vms: {yaml_line(item)}", *_afterwards(spec, it)]
+        notes += [entry, *_afterwards(spec, it)]
     todo = adopt.plan(bigger, vm, it.host, here, notes, live=live)
-    return reasons or Case(vm, it.host, live, todo, item)
+    return Case(vm, it.host, live, todo, item)
 
 
 def _entry(
@@ -124,8 +138,7 @@ def _home(spec: ClusterSpec, it: Candidate) -> Storage:
     return replace(spec.storage, filesystems=tuple(ranked))
 
 
-def _shortages(spec: ClusterSpec, it: Candidate) -> Iterator[str]:
-    avoided = {node for vm in spec.vms if vm.name == it.name for node in vm.avoid}
+def _shortages(it: Candidate, avoided: set[str]) -> Iterator[str]:
     nodes = defaultdict(list)
     for node, offer in it.offers.items():
         if node not in avoided:

@@ -13,6 +13,7 @@ from kvmha.core.errors import Refused
 from kvmha.pillar import load
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system_pending as pending
+from kvmha.vms.adopt.obstacles import of_parts
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
@@ -39,7 +40,7 @@ def told(case: Path, pillar, **here) -> str:
     )
     if isinstance(verdict, adopt.Case):
         return verdict.todo.text() + "\n"
-    return "\n".join(["refused:", *verdict]) + "\n"
+    return "\n".join(["refused:", *verdict.obstacles]) + "\n"
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda path: path.name)
@@ -78,6 +79,21 @@ def test_an_adopted_vm_keeps_its_hardware(example, old, new):
     assert old in XML
     lines = told(LIVE, example("lab"), xml=XML.replace(old, new)).splitlines()
     assert [":disk[" in line for line in lines if "next VM start" in line] == [True, True]
+
+
+def test_a_single_mount_needs_the_file_on_one_node_and_an_empty_drive_needs_none(example):
+    drive = '<disk type="file" device="cdrom"><source startupPolicy="optional"/></disk>'
+    disk = '<disk><source file="/srv/one/old1/vda.qcow2"/><target dev="vda"/></disk>'
+    root, pillar = (
+        domain.parse(f"<domain><devices>{drive}{disk}</devices></domain>"),
+        example("lab"),
+    )
+    single = {"name": "one", "type": "xfs", "device": "/dev/disk/by-id/scsi-1", "mount": "/srv/one"}
+    pillar["storage"]["filesystems"].append(single)
+    reach = {"ha-host2": adopt.Reach({})}
+    assert len([*of_parts(load(pillar), root, reach)]) == 1
+    reach[HOST] = adopt.Reach({"/srv/one/old1/vda.qcow2": adopt.PathFacts(there=True)})
+    assert [*of_parts(load(pillar), root, reach)] == []
 
 
 def test_an_entry_with_other_disks_is_refused(example):

@@ -191,6 +191,8 @@ def test_running_vms_get_leases_at_once_but_lose_them_only_at_a_restart(example,
     )
     plan = planned(on, Observed(virtlockd=True, running=("web1",)))
     assert (plan.disruption, plan.pending) == (Disruption.RELOAD, ())
+    plan = planned(on, Observed(virtlockd=True, running=("old1",)))
+    assert plan.disruption is Disruption.RESOURCE_RESTART and "first adopt them" in plan.text()
     plan = planned(off, Observed(qemu_conf='lock_manager = "lockd"\n', running=("web1",)))
     assert plan.disruption is Disruption.RESOURCE_RESTART
     assert "VMs on this node (web1) keep their current locking" in plan.text()

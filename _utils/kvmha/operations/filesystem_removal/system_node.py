@@ -83,6 +83,12 @@ def _of_libvirt(mount: str) -> Iterator[str]:
     yield from running_users(mount).values()
 
 
+@looks
+def on_cluster_mounts(here: NodeContext) -> list[str]:
+    """Return the VMs that run here with a file on a filesystem of the cluster."""
+    return sorted({vm for it in here.cluster.storage.filesystems for vm in running_users(it.mount)})
+
+
 def running_users(mount: str) -> dict[str, str]:
     """Return name -> description of the VMs that run here with a file in ``mount``."""
     return {

@@ -31,6 +31,7 @@ from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.checks import problems as problems_of
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.stopping import resets
+from kvmha.operations.filesystem_removal.system_node import on_cluster_mounts
 from kvmha.operations.maintenance import system_node
 from kvmha.operations.vm_tasks.system_node import make_way, vacate
 from kvmha.salt_adapter.system_salt_master import Master
@@ -120,6 +121,17 @@ def foreign_vms(job: Job, node: str) -> list[str]:
     return [vm for vm in here if not job.snapshot.active_on(job.snapshot.resource_of(vm))]
 
 
+def _unmounted_under(job: Job, node: str) -> list[str]:
+    """Pacemaker would kill these VMs. An interrupted adoption can leave one."""
+    foreign = foreign_vms(job, node)
+    return [
+        f"{vm} uses a cluster filesystem, but is not in the cluster (hint: shut it down, or "
+        f"{command_line('adopt_vm', vm, 'live=True', 'test=True')})"
+        for vm in (job.ask(node, on_cluster_mounts) if foreign else ())
+        if vm in foreign and not vm.startswith("proof@")
+    ]
+
+
 def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     """Return the steps that take ``node`` out of service; raise Refused with all obstacles.
 
@@ -130,7 +142,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
         away = job.away()
         if not restarts.keeps_quorum(job.cluster, node, *away):
             reasons.append(f"the other nodes would lose quorum without {', '.join([node, *away])}")
-        reasons += [*job.undeployed_votes(), *obstacles(job, node)]
+        reasons += [*job.undeployed_votes(), *obstacles(job, node), *_unmounted_under(job, node)]
         reasons += texts(problems_of(job.cluster, combined(job.cluster, job.snapshot), ("key",)))
     try:
         todo = job.ask(job.leader(without=[node]), system_node.plan_standby, [node], reason)

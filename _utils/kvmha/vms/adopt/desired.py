@@ -125,7 +125,7 @@ def list_parts(root: Any) -> list[Part]:
     for disk in root.iterfind("devices/disk"):
         source, target = disk.find("source"), disk.find("target")
         where = target.get("dev", "?") if target is not None else "?"
-        if source is not None:
+        if source is not None and {*source.attrib} - {"startupPolicy", "index"}:
             path = source.get("file") or source.get("dev") or ""
             kind = f"{disk.get('device', 'disk')} {where}"
             parts.append(

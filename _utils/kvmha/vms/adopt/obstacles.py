@@ -82,6 +82,9 @@ def differences(running: Element, defined: Element) -> Iterator[str]:
 def of_parts(spec: ClusterSpec, root: Element, reach: Mapping[str, Reach]) -> Iterator[str]:
     """Yield the files and devices of the domain ``root`` that not every node has."""
     yield from desired_firmware.problems(spec, root, {node: it.lacks for node, it in reach.items()})
+    for target in root.xpath("devices/disk[@device='disk']/target[@bus='usb']/@dev"):
+        hint = f"virsh detach-disk {root.findtext('name')} {target} --persistent, or change its bus"
+        yield f"disk {target} is on USB (hint: {hint})"
     for part in list_parts(root):
         is_moved = part.role == "nvram" and desired_firmware.store_moves(spec, root)
         if not is_moved and (cause := _unreachable(spec, part, reach)):
@@ -99,7 +102,7 @@ def of_entry(
         if sources.key(spec, path) not in {sources.key(spec, name) for name in names}:
             yield (
                 f"disk {target} is {path} in the pillar, but {old or 'missing'} in the adopted VM "
-                "(hint: remove the VM from the pillar, and use the entry that the preview prints)"
+                "(hint: give it the disks of the preview's entry)"
             )
 
 
@@ -120,6 +123,9 @@ def _namesakes(name: str, host: str, here: Observed) -> Iterator[str]:
 
 def _unreachable(spec: ClusterSpec, part: Part, reach: Mapping[str, Reach]) -> str:
     views = {node: answer.paths.get(part.path, PathFacts()) for node, answer in reach.items()}
+    single = tuple(f"{it.mount}/" for it in spec.storage.filesystems if not it.is_shared)
+    if part.path.startswith(single):  # one node mounts it at a time
+        views = {node: view for node, view in views.items() if view.there} or views
     is_file = any(it.there and not it.block for it in views.values())
     is_shared = part.path.startswith(tuple(f"{it.mount}/" for it in spec.storage.filesystems))
     if not part.path.startswith("/"):
@@ -139,7 +145,7 @@ def _unreachable(spec: ClusterSpec, part: Part, reach: Mapping[str, Reach]) -> s
 def _remedy(spec: ClusterSpec, root: Element, part: Part) -> str:
     name, (kind, _, target) = root.findtext("name"), part.role.partition(" ")
     if kind in ("cdrom", "floppy"):
-        return f"virsh change-media {name} {target} --eject --config"
+        return f"virsh change-media {name} {target} --eject --config; add --live if it runs"
     if part.path.startswith("/dev/"):
         return "map the LUN to all nodes, or see docs/how-to/adopt-vm.md#other-disks"
     if target:

@@ -9,11 +9,13 @@ from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut
+from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
 from kvmha.pacemaker.cib import settings
+from kvmha.resources.transition.proposal import allowing
 from kvmha.resources.transition.system import plain, transition
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
@@ -92,8 +94,7 @@ def shut_down(
     except TimedOut as error:
         raise TimedOut(
             f"{error}",
-            hint=f"shut down from inside the guest or run virsh destroy {name}, then repeat the "
-            "command",
+            hint="repeat the command with live=True, or after a shutdown from inside the guest",
         ) from None
 
 
@@ -114,13 +115,14 @@ def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
         firmware.keep(runner, path)
 
 
-def manage(runner: Runner, resource: str) -> None:
+def manage(runner: Runner, resource: str, allow: Disruption = Disruption.DATA_LOSS) -> None:
     """Let the cluster manage ``resource``: take the mark away that keeps it from that."""
 
     def unmark(root: Any) -> None:
         settings.put(settings.resource(root, resource), "meta_attributes", "is-managed", None)
 
-    transition(runner, plain(runner, f"manage {resource}", unmark))
+    edit = plain(runner, f"manage {resource}", unmark, resource, is_task=True)
+    transition(runner, edit, allowing(allow))
 
 
 def _path(runner: Runner, path: str) -> PathFacts:

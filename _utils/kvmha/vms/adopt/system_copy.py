@@ -8,6 +8,7 @@ its own confined QEMU reads the images. See ADR 90.
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -35,9 +36,13 @@ _START_SECONDS = 600
 
 @dataclass(frozen=True)
 class Begun:
-    """``.adopting.json``. With ``pauses``, a paused guest was paused by the adoption."""
+    """``.adopting.json``. From the time that it ``switches``, the guest may have written a copy.
+
+    With ``pauses``, a paused guest was paused by the adoption.
+    """
 
     copies: tuple[Copy, ...]
+    switches: bool = False
     pauses: bool = False
 
 
@@ -100,17 +105,20 @@ class Transfer:
             raise KvmhaError(f"the devices of {self._name} were changed during the copy")
         if not Path(self._folder, FORMER_XML).exists():
             files.write(Path(self._folder, FORMER_XML), domain.render(defined), mode=0o600)
-        if not self._blocks.is_paused(self._name):
-            files.write(self._record, records.text_of(replace(begun, pauses=True)))
+        begun = replace(begun, switches=True, pauses=not self._blocks.is_paused(self._name))
+        files.write(self._record, records.text_of(begun))
         for it in begun.copies:  # the resume could not acquire a lease that the pause has kept
             virtlockd.release(self._name, it.new)
         self._blocks.pivot(self._name, *(it.target for it in begun.copies))
 
     def _finish(self) -> list[str]:
-        """End the transfer that was begun: keep the copies that the domain uses, and no others."""
+        """End the transfer that was begun: the domain keeps the files that it uses now."""
         if (begun := self.begun()) is None:
             return []
         current = self._current()
+        if {it.new for it in begun.copies} & {*current.xpath("//backingStore/source/@file")}:
+            hint = f"virsh blockcommit {self._name} DISK --active --pivot"
+            raise Refused(f"{self._name} has got an overlay on its copy", hint=hint)
         if mirrored := current.xpath("devices/disk[mirror]/target/@dev"):
             for it in (it for it in begun.copies if it.target in mirrored):
                 self._blocks.end_mirror(self._name, it.target)
@@ -122,9 +130,12 @@ class Transfer:
         elif self.has_never_run():
             self._blocks.run("destroy", self._name, timeout=_START_SECONDS)
         stalls.release(self._name)
-        for it in {*begun.copies} - {*used}:
-            files.remove(it.new)
         notes = [set_aside(self._runner, it) for it in used]
+        for it in {*begun.copies} - {*used}:
+            if begun.switches and Path(it.new).exists():
+                files.rename(it.new, spare := f"{it.new}.unused-{int(time.time())}")
+                notes.append(f"the copy from an interrupted switch is kept as {spare}")
+            files.remove(it.new)
         files.remove(self._record)
         files.sync(self._folder)
         return notes

@@ -154,7 +154,7 @@ def _conf_changes(spec: ClusterSpec, minion: str, observed: Observed) -> list[Ch
     changes = format_conf.diff(text, _with_locking_off(spec, minion, text))
     lockd = _lockd_for_now(spec, observed)
     changes += format_conf.diff(observed.lockd_conf or "", lockd, "qemu-lockd.conf")
-    if spec.lockspace is not None and format_conf.parse(text).get("lock_manager", "nop") == "nop":
+    if _begins_leases(spec, observed) and not _outside(spec, observed):
         return changes
     return [
         replace(change, disruption=Disruption.RESOURCE_RESTART)
@@ -162,6 +162,15 @@ def _conf_changes(spec: ClusterSpec, minion: str, observed: Observed) -> list[Ch
         else change
         for change in changes
     ]
+
+
+def _begins_leases(spec: ClusterSpec, observed: Observed) -> bool:
+    manager = format_conf.parse(observed.qemu_conf or "").get("lock_manager", "nop")
+    return spec.lockspace is not None and manager == "nop"
+
+
+def _outside(spec: ClusterSpec, observed: Observed) -> list[str]:
+    return sorted({*observed.running} - {vm.name for vm in spec.vms})
 
 
 def _with_locking_off(spec: ClusterSpec, minion: str, text: str) -> _Settings:
@@ -195,6 +204,11 @@ def _lock_notes(spec: ClusterSpec, changes: Sequence[Change], observed: Observed
         ]
     if not any(map(_needs_start, changes)):
         return []
+    if _begins_leases(spec, observed):
+        return [
+            f"with leases, {', '.join(_outside(spec, observed))} would end when this node unmounts "
+            "their filesystem: first adopt them, and add them to the pillar"
+        ]
     names = ", ".join(observed.running)
     return [
         f"VMs on this node ({names}) keep their current locking until they next start: put the "
