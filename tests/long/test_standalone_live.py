@@ -38,6 +38,8 @@ vgcreate local $(losetup --find --show /root/pv); lvcreate --name old3 --size 4M
 salt-call cp.get_file salt://kvmha-lab/heartbeat.img /root/old3.img
 dd if=/root/old3.img of=/dev/local/old3 conv=fsync
 """
+TAKE_LEASES = """for it in /srv/vmstore/.virtlockd/*; do
+/opt/salt/bin/python -Sc 'import os; os.lockf(0, os.F_TLOCK, 0)' 0<>$it 2>&1; done"""
 THROTTLE = """until test -e /srv/vmstore/old2/vda.qcow2; do sleep 0.2; done
 until virsh blockjob old2 vda --bandwidth 1; do :; done; virsh blockjob old2 vda"""
 
@@ -132,6 +134,5 @@ def test_the_running_guests_get_disk_leases(story):
     day_two.run(story, "deploy")
     leases = f"test $(ls /srv/vmstore/.virtlockd | wc -l) = {len(story.spec['vms'])}"
     story.until(lambda: story.succeeds(FIRST, leases))
-    second = story.lab.node(SECOND).run("virsh create /srv/vmstore/old2/old2.xml", check=False)
-    assert "Lockspace resource" in second.stderr
+    assert [it.count("BlockingIOError") for it in story.everywhere(TAKE_LEASES).values()] == [3, 3]
     assert "no VMs outside" in day_two.run(story, "adopt_vm test=True")

@@ -58,6 +58,7 @@ from kvmha.vm_backup.take import system_changes
 from kvmha.vms import system_disks as disks
 from kvmha.vms import system_folder, system_names
 from kvmha.vms import system_move as moves
+from kvmha.vms.adopt.system_copy import Transfer
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import merge, system_offers
@@ -180,6 +181,7 @@ FORMATS = {
     "disks.json": of_vm("disks.json", lambda s: disks._read_record(s.spec, s.vm)),
     ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
     ".relocation.json": of_vm(".relocation.json", lambda s: system_folder.begun(str(s.folder))),
+    ".adopting.json": of_vm(".adopting.json", lambda s: Transfer(Runner(), str(s.folder)).begun()),
     ".rename.json": of_vm(".rename.json", lambda s: system_names.read(s.folder)),
     ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
     ".backups.json": of_vm(".backups.json", lambda s: vm_backups.history(s.spec, s.vm)),
@@ -381,7 +383,6 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
             "observing/views/system_deleted.py",
         ),
         *("disks/system_blockdev.py", "first_pillar/system.py", "storage/lvm/format_report.py"),
-        *("vm_backup/take/system_images.py", "vms/system_images.py", "vms/system_leftovers.py"),
-        *("migration/system_running.py", "vms/snapshots/system_layers.py"),
-        "vm_backup/take/system_stopped.py",
+        *("migration/system_running.py", "storage/growth/format.py", "vms/system_images.py"),
+        *("vms/adopt/system_copy.py", "vms/guard/system.py"),
     }
