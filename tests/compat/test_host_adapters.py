@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 from importlib import import_module
+from unittest.mock import ANY
 
 import pytest
 from salt.exceptions import CommandExecutionError
@@ -60,14 +61,14 @@ CALLS = {
     ],
     "kvmha_adopt": [
         ("observe v", "node_vm.observe", ["v"], Observed(), {"hosts": [], "placed": {}}),
-        ("list_reachable [a,b] [] []", "node_vm.list_reachable", [["a", "b"], [], []],
-         Reach({"a": PathFacts(), "b": PathFacts(**DISK)}, (), ()),
+        ("list_reachable [a,b] [] []", "node_vm.list_reachable", [["a", "b"]],
+         Reach({"a": PathFacts(), "b": PathFacts(**DISK)}),
          {"paths": {"a": {"there": False}, "b": DISK}, "bridges": [], "networks": [], "lacks": {}}),
-        ("add_resource v {} True confirm=v", "node_vm.add_resource",
+        ("add_resource v {} True confirm=v", "steps.add_resource",
          ["v", {}, True], (PLAN, Plan()), DONE | {"left": Plan().to_dict()}),
-        ("shut_down v 9 confirm=v", "node_vm.shut_down", ["v", 9], None, {"off": "v"}),
-        ("undefine v confirm=v", "node_vm.undefine", ["v"], None, {"released": "v"}),
-        ("manage_resource v confirm=v", "node_vm.manage_resource", ["v"], None, {"managed": "v"}),
+        ("shut_down v 9 confirm=v", "adopt_system.shut_down", ["v", 9, ANY], None, {"off": "v"}),
+        ("undefine v confirm=v", "adopt_system.release", [ANY, "v"], None, {"released": "v"}),
+        ("manage_resource v confirm=v", "adopt_system.manage", ["vm-v"], None, {"managed": "v"}),
     ],
     "libvirt_disk": [("delete_apply v expect=d", "delete_files", ["v", "d"], PLAN, DONE)],
     "corosync": [

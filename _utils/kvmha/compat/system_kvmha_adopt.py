@@ -41,7 +41,8 @@ def observe(salt: Salt, vm: str, spec: Spec = None) -> Answer:
 def list_reachable(salt: Salt, paths: list[str], bridges: list[str], networks: list[str]) -> Answer:
     """Changes nothing. Example: ``list_reachable '[/srv/vmstore/web9/disk.raw]' '[br0]' '[]'``."""
     here = context(salt)
-    reach, active = node_vm.list_reachable(here, paths), Libvirt(here.runner).active("network")
+    reach = node_vm.list_reachable(here, paths)
+    active = Libvirt(here.runner).active("network") if networks else set()
     existing = {folder.parent.name for folder in Path("/sys/class/net").glob("*/bridge")}
     return {
         **to_dict(reach),
