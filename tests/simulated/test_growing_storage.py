@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict
+from dataclasses import asdict, replace
 
 import pytest
 
@@ -84,3 +84,12 @@ def test_it_stops_at_the_limit_of_the_filesystem(site_with, lun):
     site, lun.size = site_with(), 20 * GIB
     assert "at most 16.0GiB" in printed(site, "deploy") and lun.used == 16 * GIB
     assert CHANGE not in printed(site, "plan")
+
+
+def test_a_filesystem_that_the_plan_did_not_list_keeps_its_size(site_with, lun, monkeypatch):
+    def layers(node):
+        return [lun.layer(node, []), replace(Lun().layer(node, []), name="late")]
+
+    monkeypatch.setattr(Minion, "storage_growth__layers", layers)
+    output = printed(site_with(), "deploy")
+    assert len(lun.grown_by) == 1 and "filesystem late can grow" in output

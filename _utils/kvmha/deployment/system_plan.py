@@ -249,7 +249,8 @@ def _after_cluster_wide(
 def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str, Any]:
     """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
     allowed = allowance(job.master.pillar)
-    job.master.run.deployment = Deployment(cluster_wide=rest, limit=allowed.limited_to(()))
+    limit = allowed.limited_to(())
+    job.master.run.deployment = Deployment(cluster_wide=rest, limit=limit, growth=set())
     whole = cluster_plan.joined([Part({CLUSTER: rest})], allowed)
     later = ["all other changes; those that interrupt a VM need another run"]
     return preview.of_plan(whole, [], problems=problems, later=later, cluster=job.cluster)
@@ -310,7 +311,7 @@ class _MasterSteps:
             if isinstance(row, NodeSls):
                 yield from ((step.id, of_nodes[step.id]) for step in row.steps if step.function)
             elif row.state == "kvmha_maintenance.storage_grown":
-                grown = partial(growth.of_facts, self.job.cluster, self.planned, **row.options)
+                grown = partial(growth.announce, self.job, self.planned, **row.options)
                 yield row.id, self._part(grown)
             elif part := self._plan(row, of_nodes.get(row.id, Part({}))):
                 yield row.id, part

@@ -71,6 +71,7 @@ class Deployment:
     expected: Sequence[tuple[Step, str, Plan]] = ()  # with the node that planned the changes
     unreported: set[str] = field(default_factory=set)  # addresses that no node has changed yet
     copies: Mapping[str, str] = field(default_factory=dict)  # VM with disks to copy -> its node
+    growth: set[str] | None = None  # addresses of the storage that may grow
 
 
 @dataclass

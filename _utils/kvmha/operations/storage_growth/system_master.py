@@ -7,18 +7,21 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.operations.storage_growth import system_node
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Growth, growth
 
 
-def of_facts(cluster: ClusterSpec, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
-    """Return the plan for a preview, which counts on the rescans that come before."""
+def announce(job: Job, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
+    """Return a deployment's plan, which counts on its rescans, and record that only this grows."""
     seen = {name: host.layers for name, host in hosts.items()}
-    return growth(kind, [node.name for node in cluster.nodes], seen).plan
+    todo = growth(kind, [node.name for node in job.cluster.nodes], seen).plan
+    decided = job.master.run.deployment
+    decided.growth = {*(decided.growth or ()), *(change.address for change in todo.changes)}
+    return todo
 
 
 def plan(master: Master, kind: str) -> dict[str, Any]:
@@ -42,4 +45,4 @@ def _growth(master: Master, kind: str) -> Growth:
     pillar, cluster = master.cluster(None)
     nodes = Nodes.of(master, pillar, cluster)
     seen = nodes.ask_each(master.in_service(cluster), system_node.layers)
-    return growth(kind, [node.name for node in cluster.nodes], seen)
+    return growth(kind, [node.name for node in cluster.nodes], seen, master.run.deployment.growth)

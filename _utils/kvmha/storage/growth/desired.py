@@ -59,8 +59,16 @@ class Growth:
     work: tuple[tuple[str, Layer], ...]
 
 
-def growth(kind: str, hosts: Collection[str], seen: Mapping[str, Sequence[Layer]]) -> Growth:
-    """Return the growth of the layers of ``kind``. It waits for ``hosts`` that are not ``seen``."""
+def growth(
+    kind: str,
+    hosts: Collection[str],
+    seen: Mapping[str, Sequence[Layer]],
+    only: Collection[str] | None = None,
+) -> Growth:
+    """Return the growth of the layers of ``kind``. It waits for ``hosts`` that are not ``seen``.
+
+    ``only`` limits it to the changes with these addresses.
+    """
     by_name: dict[str, dict[str, Layer]] = {}
     for host in hosts:
         for layer in seen.get(host, ()):
@@ -76,6 +84,8 @@ def growth(kind: str, hosts: Collection[str], seen: Mapping[str, Sequence[Layer]
         elif layer.gain and unheard:
             hint = f"return {unheard} to service, then {DEPLOY}"
             notes.append(f"{layer.title} grows once {unheard} can confirm its size (hint: {hint})")
+        elif layer.gain and only is not None and _change(layer).address not in only:
+            notes.append(f"{layer.title} can grow, but was not in the plan (hint: {DEPLOY} again)")
         elif layer.gain:
             work.append((host, layer))
     changes = tuple(_change(layer) for _, layer in work)
