@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from kvmha.calls.system_node_calls import Minion, NodeContext
+from kvmha.config_backup import system_restore
+from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
@@ -41,9 +43,9 @@ def spec_with(example, changed):
 def deploy(tmp_path, monkeypatch):
     """Return a function that gives this node the CIB and sbd's file, whose path it returns."""
 
-    def write(spec):
+    def write(spec, agent="external/sbd"):
         empty = document.EMPTY.replace("<crm_config/>", WATCHDOG)
-        Path(host.CIB).write_text(merge.edit(empty, build(spec, "external/sbd", "fencing"))[0])
+        Path(host.CIB).write_text(merge.edit(empty, build(spec, agent, "fencing"))[0])
         (tmp_path / "sbd").write_text(f'SBD_DEVICE="{";".join(spec.fencing.disks)}"\n')
         return str(tmp_path / "sbd")
 
@@ -144,6 +146,69 @@ def test_a_new_agent_is_asked_for_each_port_without_the_old_parameters(spec_with
     assert set((tmp_path / "input").read_text().split()) == {
         *("password=kept-to-itself", "action=monitor", "action=status", "port=7", "port=8")
     }
+
+
+def test_a_highstate_keeps_the_disks_of_an_sbd_as_found(spec_with, deploy):
+    config = deploy(spec_with({}), "fence_sbd")
+
+    def check(changes):
+        spec = spec_with(changes | {"as_found": ["sbd"]})
+        desired = build(spec, "fence_sbd", "fencing")
+        todo = Plan(merge.edit(host.cib(), desired)[1])
+        system_guard.refuse_unsafe(Runner(), spec, desired, todo, config)
+
+    check({"fencing.devices": [BOARD | {"agent": "fence_scsi"}]})
+    with pytest.raises(Refused, match="remove sbd from as_found"):
+        check(NEW)
+
+
+@pytest.mark.parametrize("is_down", [False, True])
+def test_all_successors_of_sbd_are_tried(spec_with, deploy, monkeypatch, is_down):
+    broken = BOARD | {"agent": "null", "params": {}}
+    old, new = (broken | {"name": name, "agent": "fence_scsi"} for name in ("old", "new"))
+    deploy(spec_with({"fencing.devices": [broken, old]}))
+    if is_down:
+        monkeypatch.setattr(pacemaker, "query", lambda _: None)
+    spec = spec_with({"fencing": {"devices": [broken, old, new]}})
+    here = NodeContext(Runner(), spec, NODES[0], minion=Minion(grains=DEBIAN))
+    errors = system_node.try_devices(here)
+    assert set(errors) == {"board", "new"} and all(errors.values())
+
+
+def restored(spec, backup, root):
+    """Return the disks of each SBD resource, once the CIB ``backup`` is restored over ``root``."""
+    here = NodeConfig(spec, NODES[0], "/none")
+    saved = xml_text.text_of(here.configuration(backup))
+    text = system_restore._cib(Runner(), here, saved, "", xml_text.text_of(root)).new
+    return document.parse(text).xpath("//nvpair[@name='devices' or @name='sbd_device']/@value")
+
+
+@pytest.mark.parametrize(
+    ("agent", "now", "disks"),
+    [
+        ("fence_sbd", "changed", "/dev/disk/by-id/new"),
+        ("fence_sbd", "erased", "/dev/disk/by-id/new"),
+        ("fence_sbd", "changing", "/dev/a,/dev/b"),
+        ("external/sbd", "changing", "/dev/a;/dev/b"),
+    ],
+)
+def test_a_restore_keeps_the_disks_in_use(spec_with, deploy, monkeypatch, *, agent, now, disks):
+    deploy(old := spec_with({}), agent)
+    backup = host.cib()
+    deploy(new := spec_with(NEW), agent)
+    monkeypatch.setattr(system_setup, "watched", lambda: new.fencing.disks)
+    root = document.parse(document.EMPTY if now == "erased" else host.cib())
+    if now == "changing":
+        system_node.edit_bridge(new, ["/dev/a", "/dev/b"], root)
+    assert restored(old, backup, root) == [disks]
+
+
+def test_a_restore_does_not_bring_back_a_removed_sbd(spec_with, deploy):
+    deploy(spec_with({"fencing.devices": [BOARD]}))
+    backup = host.cib()
+    deploy(spec := spec_with({"fencing": {"devices": [BOARD]}}))
+    with pytest.raises(Refused, match="the pillar has none"):
+        restored(spec, backup, document.parse(host.cib()))
 
 
 @pytest.mark.slow

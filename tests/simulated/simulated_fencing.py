@@ -160,3 +160,6 @@ class NodeWithFencing(Node):
         with self._as_host():
             in_cib = self._edit(system_node._final(self._context))
         return Plan.joined([in_cib, Plan.from_dict(self._configure_sbd())])
+
+    def fencing_change__release(self) -> None:
+        self.host.held = False

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.core.errors import KvmhaError
 from kvmha.pacemaker.cib import merge
 from kvmha.pacemaker.cib.document import SBD_BRIDGE
 from kvmha.pillar import load
@@ -11,7 +12,7 @@ from kvmha.resources import desired
 from tests.conftest import slow
 from tests.simulated import cib_tools, sbd_model
 from tests.simulated.scenario_player import interruptions, run
-from tests.simulated.simulated_world import Killed
+from tests.simulated.simulated_world import Killed, Minion
 
 DEPLOY = "deploy allow=cluster_stop"
 AGENTS = [slow("external/sbd"), "fence_sbd"]
@@ -46,6 +47,12 @@ def assert_uses(site, names):
     assert {host.sbd.watched for host in site.cluster.hosts.values()} == {disks(names)}
     assert named == (disks(names) if agent == "fence_sbd" else ())
     assert bool(agent) == bool(names) and SBD_BRIDGE not in site.cluster.cib
+
+
+def take_down(site):
+    for name in HOSTS:
+        site.cluster.power_off(name)
+        site.cluster.hosts[name].is_on = True
 
 
 def kill_after_first_restart(site):
@@ -123,10 +130,10 @@ def test_a_stop_for_another_setting_takes_the_disks_along(edited, changed):
 
 def test_a_cluster_that_is_down_gets_the_disks_before_it_starts(edited):
     site = edited("a", "b", "fence_sbd", dead="a")
-    for host in site.cluster.hosts.values():
-        site.cluster.power_off(host.name)
-        site.cluster.hosts[host.name].is_on = True
+    take_down(site)
     site.type(DEPLOY)  # a simulated deployment starts no services
+    assert not any(host.held for host in site.cluster.hosts.values())
+    assert "stop.json" not in site.world().records()
     for name in HOSTS:
         site.cluster.start(name)
     site.cluster.check()
@@ -152,3 +159,39 @@ def test_sbd_gives_way_only_to_a_device_that_works(edited, changed):
     assert site.state()["cib"] == before["cib"]
     assert "ha-host3 cannot use" in str(deploy("ha-host3").answer["notes"])
     assert not sbd_model.fencing_of(site.cluster.cib)[0] and not site.cluster.stopped
+
+
+def test_sbd_stays_if_an_unchanged_device_has_failed(edited, changed, monkeypatch):
+    site = edited("a", "a")
+    site.document = changed(site.document, {"fencing.devices": [BOARD]})
+    assert site.type("deploy").status == 0
+    monkeypatch.setattr(Minion, "fencing_change__try_devices", lambda _: {"board": "no login"})
+    site.document = changed(site.document, {"fencing": {"devices": [BOARD]}})
+    assert "no login" in str(site.type("deploy"))
+    assert sbd_model.fencing_of(site.cluster.cib)[0]
+
+
+def test_no_node_of_a_half_switched_cluster_starts(edited, monkeypatch):
+    site, switch = edited("a", "b", "fence_sbd"), Minion.fencing_change__switch_stopped
+
+    def fails_on_one(node):
+        if node.host.name == "ha-host3":
+            raise KvmhaError("no space left")
+        return switch(node)
+
+    take_down(site)
+    with monkeypatch.context() as patched:
+        patched.setattr(Minion, "fencing_change__switch_stopped", fails_on_one)
+        assert "no space left" in str(site.type(DEPLOY))
+    for name in HOSTS:
+        site.cluster.power_on(name)
+    assert not site.cluster.members
+    assert "was interrupted" in str(site.type("start test=True"))
+    assert site.type(DEPLOY).status == 0, site.cluster.log
+    assert_uses(site, "b")
+
+
+def test_the_plan_refuses_other_disks_for_an_sbd_as_found(edited, changed):
+    site = edited("a", "b", "fence_sbd")
+    site.document = changed(site.document, {"as_found": ["sbd"]})
+    assert "remove sbd from as_found" in str(site.type("plan"))

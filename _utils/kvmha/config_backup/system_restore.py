@@ -15,6 +15,7 @@ from lxml import etree
 from kvmha.config_backup import objects as backup
 from kvmha.config_backup import older_cib
 from kvmha.config_backup import system_lvm as lvm
+from kvmha.config_backup import system_sbd_disks as sbd_disks
 from kvmha.config_backup.system import NodeConfig, read
 from kvmha.core import files, records, xml_text
 from kvmha.core.errors import KvmhaError, Refused
@@ -250,13 +251,14 @@ def _refuse_lost_disks(text: str) -> None:
 
 
 def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> Proposal:
-    marked = here.configuration(text)
+    root, marked = cib.parse(text), here.configuration(text)
+    saved = sbd_disks.with_present(here.spec, saved, root)
     _restore(marked, saved, only)
     changes = tuple(versions.diff(here.configuration(text), marked))
     if not changes:
         return Proposal(text)
     _refuse_outgrown(here.spec, changes)
-    root = cib.parse(text)
+    sbd_disks.refuse_unwatched(here.spec, marked, root)
     if _is_erased(root):  # as after ``_clean_up``
         etree.strip_elements(root, "lrm_resource", "transient_attributes")
     base = xml_text.text_of(root)

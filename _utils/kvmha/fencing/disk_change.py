@@ -78,6 +78,8 @@ def reaches(written: Collection[str], watched: Collection[str]) -> bool:
 
 def choose(spec: ClusterSpec, setups: Setups) -> Way:
     """Return the least disruptive safe way to the pillar's disks; raise Refused without one."""
+    for setup in setups.values():
+        refuse_as_found(spec, setup)
     wanted = spec.fencing.disks
     running = [it for it in setups.values() if it.watched is not None]
     deciding = running or list(setups.values())
@@ -93,6 +95,15 @@ def choose(spec: ClusterSpec, setups: Setups) -> Way:
         hint = "connect the disk to all nodes first; deploy new SAN settings with the old SBD disks"
         raise Refused(f"the SBD disks cannot change: {reasons}", hint=hint)
     return way
+
+
+def refuse_as_found(spec: ClusterSpec, setup: SbdSetup) -> None:
+    """Raise Refused if the pillar has other disks, which sbd would never get."""
+    if "sbd" in spec.as_found and {*setup.in_force} != {*spec.fencing.disks}:
+        hint = (
+            f"remove sbd from as_found, or set fencing.sbd.devices: [{', '.join(setup.in_force)}]"
+        )
+        raise Refused("the SBD disks cannot change while sbd is in as_found", hint=hint)
 
 
 def _while_running(spec: ClusterSpec, setups: Setups, member: SbdSetup) -> Way:

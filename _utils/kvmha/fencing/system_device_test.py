@@ -20,22 +20,29 @@ _SECONDS = 60  # as for the start of its resource
 _OFF = 2  # exit status of the action "status"
 
 
-def try_changed(runner: Runner, spec: ClusterSpec, cib: str, desired: DesiredCib) -> dict[str, str]:
+def try_changed(
+    runner: Runner, spec: ClusterSpec, cib: str, desired: DesiredCib, *, replacing_sbd: bool = False
+) -> dict[str, str]:
     """Try the devices that ``desired`` adds to ``cib`` or changes; return each one's error, or "".
 
     A device that provides unfencing is left out: it fails until Pacemaker has used it.
+    For ``replacing_sbd``, all others are tried, and such a device must be in ``cib`` already.
     """
     old, new = view(cib), view(merge(cib, desired).text)
-    tests, most = {}, 1
+    tests, untried, most = {}, {}, 1
     for device in spec.fencing.devices:
         path = f"configuration/resources//primitive[@id='{resource_id(device.name)}']"
         before, after = old.find(path), new.find(path)
-        if after is None or after.xpath("meta_attributes/nvpair[@value='unfencing']"):
+        if after is None:
             continue
-        if before is None or list(_calls(before)) != list(_calls(after)):
+        is_changed = before is None or list(_calls(before)) != list(_calls(after))
+        if after.xpath("meta_attributes/nvpair[@value='unfencing']"):
+            if is_changed and replacing_sbd:
+                untried[device.name] = "it cannot be tried; deploy it before you remove fencing.sbd"
+        elif is_changed or replacing_sbd:
             tests[device.name] = partial(_try, runner, after)
             most = max(most, 1 + len(device.ports))
-    return dict.fromkeys(tests, "") | at_once(tests, most * _SECONDS + 5)[1]
+    return dict.fromkeys(tests, "") | at_once(tests, most * _SECONDS + 5)[1] | untried
 
 
 def _calls(primitive: Any) -> Iterator[tuple[str, Mapping[str, str]]]:

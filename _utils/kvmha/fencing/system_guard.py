@@ -5,6 +5,7 @@ from __future__ import annotations
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.fencing.disk_change import refuse_as_found
 from kvmha.fencing.system_device_test import HINT, try_changed
 from kvmha.fencing.system_setup import observe
 from kvmha.pacemaker.cib import watchdog_wait
@@ -17,6 +18,7 @@ def refuse_other_disks(spec: ClusterSpec, config: str) -> None:
     """Raise Refused if the pillar changes the SBD disks, which no node can do by itself."""
     setup = observe(spec, config)
     if setup and (spec.fencing.sbd or setup.agent) and {*setup.in_force} != {*spec.fencing.disks}:
+        refuse_as_found(spec, setup)
         raise Refused(
             "the pillar changes the SBD disks; on one node alone, that would break fencing",
             hint="salt-run kvmha.deploy allow=cluster_stop",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
@@ -34,17 +35,40 @@ def written(config: str) -> Disks:
     return disks_in(sysconfig.parse(files.read(config) or "").get(DISKS, ""))
 
 
+def devices(disks: Disks) -> set[str]:
+    """Return the devices behind the names ``disks``."""
+    return {os.path.realpath(disk) for disk in disks}
+
+
+def resources_in(root: Any) -> list[Any]:
+    """Return the SBD resources of a CIB, or of its configuration."""
+    return [it for it in root.iter("primitive") if it.get("type") in DISK_PARAMS]
+
+
+def named_by(resource: Any) -> Disks:
+    """Return the disks that an SBD resource names."""
+    param = DISK_PARAMS[resource.get("type")]
+    value = resource.xpath("string(*/nvpair[@name=$it]/@value)", it=param)
+    return disks_in(value.replace(",", ";"))
+
+
+def bridge_in(root: Any) -> Disks:
+    """Return the disks of an unfinished change in the CIB ``root``."""
+    return disks_in(root.xpath("string(*/crm_config/*/nvpair[@name=$it]/@value)", it=SBD_BRIDGE))
+
+
 def observe(spec: ClusterSpec, config: str, cib: str | None = None) -> SbdSetup | None:
     """Return this node's setup; None unless its cluster fences with an SBD that kvmha manages.
 
+    An SBD in ``as_found`` has one only if the pillar would give the CIB other disks.
     ``cib`` defaults to the node's saved copy. Starts no program.
     """
     try:
         root = view(text := cib or host.cib())
     except KvmhaError:  # a new node, or one that will get its CIB from the others
         return None
-    resources = [it for it in root.iter("primitive") if it.get("type") in DISK_PARAMS]
-    if "sbd" in spec.as_found or not (resources or watchdog_wait.seconds(text)):
+    resources = resources_in(root)
+    if not (resources or watchdog_wait.seconds(text)):
         return None
     agent, foreign = "", {}
     for resource in resources:
@@ -52,11 +76,19 @@ def observe(spec: ClusterSpec, config: str, cib: str | None = None) -> SbdSetup 
         if resource.get("id") == SBD_ID and _is_managed(spec, param):
             agent = resource.get("type")
         else:
-            value = resource.xpath("string(*/nvpair[@name=$it]/@value)", it=param)
-            foreign[resource.get("id")] = disks_in(value.replace(",", ";"))
-    bridge = root.xpath("string(*/crm_config/*/nvpair[@name=$it]/@value)", it=SBD_BRIDGE)
-    setup = SbdSetup(written(config), watched(), agent, disks_in(bridge), foreign)
+            foreign[resource.get("id")] = named_by(resource)
+    setup = SbdSetup(written(config), watched(), agent, bridge_in(root), foreign)
+    if "sbd" in spec.as_found:
+        return setup if _would_miss(spec, setup) else None
     return setup if {*setup.in_force} == {*spec.fencing.disks} else _with_disks(spec, setup)
+
+
+def _would_miss(spec: ClusterSpec, setup: SbdSetup) -> bool:
+    """Return True if the CIB would follow the pillar to other disks than sbd has."""
+    if not spec.fencing.sbd or "fencing" in spec.as_found or SBD_ID in setup.foreign:
+        return False
+    follows_sbd = setup.agent == "external/sbd" and spec.fencing.disks
+    return not follows_sbd and devices(setup.in_force) != devices(spec.fencing.disks)
 
 
 def _is_managed(spec: ClusterSpec, param: str) -> bool:

@@ -6,7 +6,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Any
 
-from kvmha.core.errors import Refused
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_wide, restarts
 from kvmha.deployment.survey import Answers
@@ -15,6 +16,8 @@ from kvmha.fencing.disk_change import Disks, Method, Setups, Way
 from kvmha.fencing.system_device_test import HINT
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.operations.fencing_change import system_node
+from kvmha.operations.maintenance import system_node as maintenance_node
+from kvmha.operations.shutdown.system_master import CHANGING
 from kvmha.resources.fencing import SBD_ID
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -125,10 +128,27 @@ def apply(master: Master, *, ending: bool, expect: str | None = None) -> dict[st
         nodes.ask_each(setups, system_node.require_slots, [it for it in way.bridge if it in wanted])
         nodes.ask(first, system_node.set_bridge, list(way.bridge))
     elif way.method is Method.REMOVE:
+        if failures := try_devices(master)[0]:  # its own step is skipped if no device changes
+            raise Refused("\n".join(failures))
         done = nodes.ask(running[0], system_node.remove_resource)
     elif way.method is Method.WHILE_DOWN:
-        done = switch_stopped(master, list(setups))
+        done = _switch_masked(master, nodes, cluster, list(setups))
     return Plan((*_reported(master, done).changes, *todo.changes)).to_dict()
+
+
+def _switch_masked(master: Master, nodes: Nodes, cluster: ClusterSpec, names: list[str]) -> Plan:
+    """Let no node start until all have switched. The record makes the rest an interrupted stop."""
+    stop = {"began": master.world.now(), "addresses": [cluster_wide.SBD_DISKS]}
+    master.keep(cluster, CHANGING, stop)
+    try:
+        nodes.ask_each(names, maintenance_node.hold)
+        done = switch_stopped(master, names)
+        nodes.ask_each(names, system_node.release)
+    except KvmhaError as error:
+        text = f"{error}\nThe change is half done. Fix the cause, then: {restarts.COMMAND}"
+        raise KvmhaError(text) from None
+    files.remove(master.folder_of(cluster) / CHANGING)
+    return done
 
 
 def switch_stopped(master: Master, names: Sequence[str]) -> Plan:

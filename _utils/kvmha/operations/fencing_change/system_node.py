@@ -17,6 +17,7 @@ from kvmha.fencing.disk_change import SbdSetup
 from kvmha.fencing.schema import LOST
 from kvmha.host import system as host
 from kvmha.jobs.system_cluster_cib import of_cluster
+from kvmha.operations.maintenance import system_services as services
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import settings, watchdog_wait
 from kvmha.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
@@ -37,8 +38,15 @@ def observe(here: NodeContext) -> SbdSetup | None:
 
 @looks
 def try_devices(here: NodeContext) -> dict[str, str]:
-    """Try the new and changed fence devices from here; return each one's error, or ""."""
+    """Try the new and changed fence devices from here; return each one's error, or "".
+
+    All are tried if the SBD resource gives way to them, even in a cluster that is down.
+    """
     cib = pacemaker.query(here.runner)
+    if not here.cluster.fencing.sbd and (own := observe(here)) and own.agent:
+        return device_test.try_changed(
+            here.runner, here.cluster, cib or host.cib(), _desired(here), replacing_sbd=True
+        )
     return device_test.try_changed(here.runner, here.cluster, cib, _desired(here)) if cib else {}
 
 
@@ -104,6 +112,12 @@ def switch_stopped(here: NodeContext) -> Plan:
     in_cib = resources.apply(here.runner, _final(here), cib_file=host.CIB)[0]
     in_file = sbd.apply_node(here.runner, here.cluster, here.minion.platform.sbd_config)
     return Plan((*in_cib.changes, *in_file.changes))
+
+
+@acts
+def release(here: NodeContext) -> None:
+    """Unmask the cluster services, which a later step starts."""
+    services.release(here.runner)
 
 
 def _desired(here: NodeContext) -> DesiredCib:
