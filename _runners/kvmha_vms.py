@@ -173,7 +173,13 @@ def move_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
 
 @typed
-def rename_vm(name: str, confirm: str = "", test: bool = False, minion: str = "") -> dict[str, Any]:
+def rename_vm(
+    name: str,
+    confirm: str = "",
+    test: bool = False,
+    minion: str = "",
+    allow: str | dict[str, Any] = "",
+) -> dict[str, Any]:
     """Give a VM its new name in the pillar, where ``former_names`` lists the present one.
 
     A running VM restarts once. It keeps its UUID, MAC addresses, disks, snapshots and backups.
@@ -182,6 +188,7 @@ def rename_vm(name: str, confirm: str = "", test: bool = False, minion: str = ""
     :param str confirm: The new name, and those of the VMs that restart with it.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param allow: Permitted disruption, as in ``kvmha.deploy``. Replaces ``confirm``.
 
     CLI Example:
 
@@ -191,7 +198,9 @@ def rename_vm(name: str, confirm: str = "", test: bool = False, minion: str = ""
     """
     from kvmha.operations.vm_rename import system_master as vm_rename
 
-    return _job("rename_vm", vm_rename.apply, minion, vm=name, confirm=confirm, test=test)
+    return _job(
+        "rename_vm", vm_rename.apply, minion, vm=name, allow=allow, confirm=confirm, test=test
+    )
 
 
 @typed

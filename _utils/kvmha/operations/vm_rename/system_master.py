@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.calls.system_node_calls import vm_named
+from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.system_job import Job, refuse
@@ -18,14 +19,16 @@ from kvmha.vms.schema import Vm
 from kvmha.vms.system_names import HOW_TO
 
 
-def apply(master: Master, vm: str, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
+def apply(
+    master: Master, vm: str, *, allow: AllowanceLike = "", confirm: str = "", test: bool = False
+) -> dict[str, Any]:
     """Rename the VM that the pillar calls ``vm``; see ``salt-run kvmha.rename_vm``."""
     cluster = master.cluster(None)[1]
     if not any(it.name == vm and it.former_names for it in cluster.vms):
         hint = f"set name: NEW and former_names: [OLD], then give this command NEW; see {HOW_TO}"
         raise KvmhaError(f"the pillar has no VM {vm!r} with former_names", hint=hint)
     work = partial(_work, vm=vm_named(cluster, vm))
-    return run(master, f"the rename of {vm}", work, confirm=confirm, test=test)
+    return run(master, f"the rename of {vm}", work, allow=allow, confirm=confirm, test=test)
 
 
 def _work(job: Job, vm: Vm) -> Work:
