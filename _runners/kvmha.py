@@ -307,8 +307,8 @@ def support(
 
     .. code-block:: bash
 
-        salt-run kvmha.support path=/var/tmp/kvmha-support.txt
         salt-run kvmha.support anonymous=True
+        salt-run kvmha.support path=/var/tmp/kvmha-support.txt
     """
     from kvmha.deployment import preview, system_plan
     from kvmha.observing.views import support as views_support

@@ -40,6 +40,7 @@ LOOKS = (
     r"(/usr/bin/)?firewall-cmd --(state|get|list|info|policy=\S+ --(get|list)).*",
     r"(/usr/sbin/)?ip .*(show|-json).*",
     r"iscsiadm -m (session|node)( -P \d)?",
+    r"journalctl --quiet --output=.*",
     r"lvm (fullreport|lvs|vgs|pvs|lvmconfig) .*",
     r"multipath(d show .*| -t)",
     r"nft --check .*",
