@@ -1,4 +1,7 @@
-"""A VM with a snapshot gets another name, and is then reverted."""
+"""A VM with a snapshot gets another name, and is then reverted.
+
+No power cut may follow in this lab: the guest never flushes, so its overlay would lose writes.
+"""
 
 from __future__ import annotations
 
