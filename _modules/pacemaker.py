@@ -21,6 +21,7 @@ from kvmha.deployment import system_waiting
 from kvmha.fencing import system_fencer as fencers
 from kvmha.fencing.system_guard import refuse_unsafe
 from kvmha.host import platforms
+from kvmha.jobs.system_cluster_cib import of_cluster
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load, load_own
 from kvmha.pillar.document import PLANNED, own_document, secrets_of
@@ -374,7 +375,7 @@ def _removal(spec: dict[str, Any] | None, vm: str) -> removal.Removal:
         removal.former(cluster, vm),
         allowance(__pillar__) if PLANNED in __pillar__ else None,
     )
-    desired = desired_cib.of_cluster(__pillar__, __grains__, cluster, "vms")
+    desired = of_cluster(__pillar__, __grains__, cluster, "vms")
     return removal.plan_vm(Runner(), cluster, former, desired, others)
 
 
