@@ -97,6 +97,7 @@ def is_accepted(cluster, path: Path, raw: Path) -> bool:
                 return False
             has_passed = True
             (image,) = system_source.read(package).images.values()
+            copy.touch()
             images.convert(Runner(), ["-O", "raw"], image.readable, copy, lambda _: None)
     except KvmhaError:
         assert not has_passed
