@@ -56,7 +56,7 @@ def take(
         "xml": ("writing its domain XML", partial(write_xml, here, vm, item)),
         "resource": ("adding its resource", partial(add_resource, here, vm, item, live=live)),
         "definition": ("undefining it", partial(adopt_system.release, runner, cluster, vm)),
-        "managed": ("letting Pacemaker manage it", partial(_manage, here, vm, live=live)),
+        "managed": ("letting Pacemaker manage it", partial(_manage, here, vm, folder, live=live)),
     }
     with tasks.running(folder, ADOPTION, here.node, here.tell) as task:
         if "copy" in steps:
@@ -72,8 +72,6 @@ def write_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> str:
     """Write the domain XML, merged with ``item``, to the VM's filesystem; return its path."""
     path, root = _checked_xml(here, vm, item)
     files.write(path, domain.render(root), mode=0o600)
-    if (libvirt := Libvirt(here.runner)).is_active(vm):  # so that the pillar can unplug devices
-        libvirt.change(vm, "metadata", xml=marker(owned(root), asked_memory(root), ()))
     return path
 
 
@@ -112,7 +110,7 @@ def _resource(here: NodeContext, vm: str, item: dict[str, Any]) -> DesiredCib:
     return of_one_vm(pillar, here.minion.grains, load_own(pillar, _with_item(here, item)), vm)
 
 
-def _manage(here: NodeContext, vm: str, *, live: bool) -> None:
+def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
     """Pacemaker would start a running VM again if it had not found it."""
 
     def unseen() -> str:
@@ -121,6 +119,9 @@ def _manage(here: NodeContext, vm: str, *, live: bool) -> None:
         return "" if hosts == [here.node] else found
 
     if live:
+        root = domain.parse(files.read(f"{folder}/{vm}.xml") or "")
+        mark = marker(owned(root), asked_memory(root), ())  # so that the pillar can unplug devices
+        Libvirt(here.runner).change(vm, "metadata", xml=mark)
         eventually(unseen, timeout=here.cluster.deadlines.resources / 1000, interval=1)
     allow = Disruption.RELOAD if live else Disruption.RESOURCE_RESTART
     adopt_system.manage(here.runner, f"vm-{vm}", allow)
