@@ -23,7 +23,7 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, view, with_file
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import exit_status, is_for_people, only, own_path, typed
+from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.salt_adapter.progress_events import heard
 
 __context__: dict[str, Any]
@@ -229,7 +229,7 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     from kvmha.adoption import system_master_survey as survey
     from kvmha.adoption import system_salt_vm
 
-    options: dict[str, Any] = {"node": str(only(more, "from")), "filesystem": filesystem}
+    options: dict[str, Any] = {"node": str(more.get("from", "")), "filesystem": filesystem}
     if not name and confirm:
         hint = f"salt-run kvmha.adopt_vm {confirm} test=True"
         return exit_status(__context__, False) | {"problems": [f"no VM was named (hint: {hint})"]}

@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from typing import Any
 
+from kvmha.core.errors import KvmhaError
+from kvmha.core.names import is_selector
 from kvmha.jobs.system_salt_run import job, names_in
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import typed
@@ -266,6 +268,9 @@ def delete_disks(
     """
     from kvmha.operations.vm_deletion import system_master as vm_deletion
 
+    if any(map(is_selector, names_in(name))):
+        hint = "name each VM: selectors match only VMs that are still in the cluster"
+        raise KvmhaError("kvmha.delete_disks takes no selector", hint=hint)
     options = {"vms": names_in(name), "allow": allow, "confirm": confirm}
     return _job("delete_disks", vm_deletion.apply, minion, test=test, **options)
 

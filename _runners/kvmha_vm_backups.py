@@ -21,7 +21,7 @@ def backup_vm(
     Guests keep running. Exits with 1 if a backup fails. If the command is interrupted, the nodes
     finish the backups.
 
-    :param name: Name of the VM, or several names separated by commas.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
     :param bool full: Copy everything, even if an incremental backup is possible. Default: False.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
@@ -81,7 +81,7 @@ def delete_backup(
 def vm_backups(name: str | list[str] = "", cluster: str = "", minion: str = "") -> dict[str, Any]:
     """List the backups of VMs, including VMs that are no longer in the pillar. Changes nothing.
 
-    :param name: Name of the VM, or several names separated by commas. Default: all.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``. Default: all.
     :param str cluster: The cluster that made the backups. Default: this one.
     :param str minion: A node whose pillar is used; needed with several clusters.
 

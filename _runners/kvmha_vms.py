@@ -20,7 +20,7 @@ def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
     Returns a table, or structured data with ``--out=json`` and over salt-api.
     Exits with 1 if the state of a VM is unknown.
 
-    :param name: Name of a VM, or several separated by commas. Default: all in the pillar.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``. Default: all.
     :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
@@ -45,7 +45,7 @@ def start_vm(
 ) -> dict[str, Any]:
     """Start VMs that are stopped, failed or paused, and wait until they run.
 
-    :param name: Name of the VM, or several separated by commas.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
     :param str confirm: Needed only if other VMs must make room: their names.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
@@ -81,8 +81,8 @@ def stop_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 ) -> dict[str, Any]:
     """Shut down VMs, and keep them stopped until ``kvmha.start_vm``.
 
-    :param name: Name of the VM, or several separated by commas.
-    :param str confirm: The same names. Required to stop a running VM.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
+    :param str confirm: Their names, in any order. Required to stop a running VM.
     :param bool force: Cut the power without a shutdown. Default: False.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
@@ -115,8 +115,8 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
     Exits with 1 if the restart is refused, or if a VM is not running afterwards.
 
-    :param name: Name of the VM, or several separated by commas.
-    :param str confirm: The same names, followed by the VMs that stop with them: ``db1,ap1``.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
+    :param str confirm: Their names, and those of the VMs that stop with them: ``db1,ap1``.
     :param str to: Node to start the VMs on. Default: their current nodes.
     :param str window: Wait until the restart fits into this period of the master's local time,
         such as ``22:00-02:00``. Default: restart now.
@@ -153,7 +153,7 @@ def move_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
     Leaves no constraint. Refused if a live migration would fail, or if the VM would move back.
 
-    :param name: Name of the VM, or several separated by commas.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
     :param str to: The node.
     :param str confirm: Names of the VMs that restart, if any.
     :param bool test: Only show the plan. Default: False.
@@ -210,7 +210,7 @@ def tasks(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
     Shows the progress or outcome of each VM's latest task of each kind, for at least 30 days.
     Returns a table, or structured data with ``--out=json`` and over salt-api.
 
-    :param name: Name of a VM, or several separated by commas. Default: all.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``. Default: all.
     :param str minion: A node whose pillar is used; needed with several clusters.
 
     CLI Example:
@@ -231,7 +231,7 @@ def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[
 
     Works while another command runs: the one that began the work then fails.
 
-    :param name: Name of the VM, or several separated by commas.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
     :param bool test: Only show the progress. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
 
@@ -273,7 +273,7 @@ def suspend_checks(
 ) -> dict[str, Any]:
     """Ignore failed guest checks of VMs for a while. A crash or a host failure still restarts them.
 
-    :param name: Name of the VM, or several separated by commas.
+    :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
     :param duration: Time from now, up to ``24h``. ``0`` ends the suspension. Default: ``1h``.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.

@@ -11,6 +11,7 @@ import pytest
 import salt.loader
 import salt.utils.args
 
+from kvmha.salt_adapter.arguments import unknown
 from tests.check_all import check_all
 from tests.conftest import ROOT
 from tests.manual.pages import PAGES, cli_examples, commands
@@ -68,6 +69,9 @@ def check(command, loaded):
         if not (sls.with_suffix(".sls").exists() or (sls / "init.sls").exists()):
             raise KeyError(args[0])
     signature = inspect.signature(function)
+    is_typed = command.program == "salt-run" and command.function.startswith("kvmha.")
+    if is_typed and (problems := unknown(command.function, signature, kwargs)):
+        raise TypeError(problems)
     (signature.bind if command.is_complete else signature.bind_partial)(*args, **kwargs)
 
 

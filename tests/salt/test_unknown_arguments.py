@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import inspect
 import re
 from collections.abc import Callable
 from typing import Any
@@ -14,13 +15,10 @@ from salt.minion import load_args_and_kwargs
 
 from tests.salt.conftest import MASTER, ROOT
 from tests.salt.test_loading import OF_THE_MASTER
+from tests.simulated.real_modules import salt_module
 
-# Functions whose signature lets Salt pass anything, so that they have to refuse it themselves: one
-# has an argument that is a word of Python's (from), one takes those of the fault that it makes.
-TAKING_ANY = {
-    "_modules kvmha_fault.inject": ("friday", "cut"),
-    "_runners kvmha.adopt_vm": ("web9",),
-}
+# It takes the arguments of the fault that it makes, so it has to refuse others itself.
+TAKING_ANY = {"_modules kvmha_fault.inject": ("friday", "cut")}
 
 
 def public(folder: str) -> list[str]:
@@ -33,6 +31,17 @@ def public(folder: str) -> list[str]:
         functions = (node for node in ast.parse(text).body if isinstance(node, ast.FunctionDef))
         names += [f"{module}.{node.name}" for node in functions if not node.name.startswith("_")]
     return names
+
+
+def runner_parameters() -> dict[str, dict[str, inspect.Parameter]]:
+    """Return the parameters of each runner function, without the one for unknown keywords."""
+    modules = [salt_module(f"_runners/{path.stem}") for path in ROOT.glob("_runners/kvmha*.py")]
+    return {
+        name: {key: it for key, it in inspect.signature(call).parameters.items() if key != "more"}
+        for module in modules
+        for name, call in inspect.getmembers(module, inspect.isfunction)
+        if call.__module__ == module.__name__ and not name.startswith("_")
+    }
 
 
 @pytest.fixture
@@ -66,12 +75,33 @@ def is_refused(function: Callable[..., Any]) -> bool:
 def test_no_public_function_takes_an_argument_that_it_does_not_know(functions):
     assert {"_modules pacemaker.apply", "_states pacemaker.configured"} <= functions.keys()
     passing = {name for name, function in functions.items() if not is_refused(function)}
-    assert passing == set(TAKING_ANY)
+    assert passing == {*TAKING_ANY, *(f"_runners {name}" for name in public("_runners"))}
     for name, arguments in TAKING_ANY.items():
         with pytest.raises(SaltException, match="tets"):
             functions[name](*arguments, tets=True, test=True, __pub_user="root")
 
 
+def test_each_runner_function_fails_and_names_the_nearest_argument(functions):
+    for name, parameters in runner_parameters().items():
+        function = functions[f"_runners kvmha.{name}"]
+        for key in (key for key, it in parameters.items() if it.kind is not it.VAR_POSITIONAL):
+            typo = key + key[-1]
+            _, kwargs = load_args_and_kwargs(function, [f"{typo}=x"], {"user": "kim", "jid": "1"})
+            problem = f"kvmha.{name} has no argument {typo!r} (hint: did you mean {key!r}?)"
+            assert function(**kwargs) == {"retcode": 1, "problems": [problem]}
+        assert f"salt-run -d kvmha.{name}" in function(qqq=1)["problems"][0]
+
+
 def test_adopting_takes_the_word_from(functions):
-    with pytest.raises(SaltInvocationError, match=r"not valid: form=ha-host2\Z"):
-        functions["_runners kvmha.adopt_vm"]("web9", form="ha-host2", **{"from": "ha-host1"})
+    answer = functions["_runners kvmha.adopt_vm"]("web9", form="ha-host2", **{"from": "ha-host1"})
+    assert answer["problems"] == [
+        "kvmha.adopt_vm has no argument 'form' (hint: did you mean 'from'?)"
+    ]
+
+
+@pytest.mark.parametrize(("program", "fails"), [("salt-run", True), ("salt-master", False)])
+def test_only_a_remote_call_may_have_the_keys_of_salt_api(make_opts, program, fails):
+    opts = make_opts(MASTER, {})
+    opts["__cli"] = program
+    runners = salt.loader.runner(opts, context={})
+    assert ("problems" in runners["kvmha.schema"](timeout=60)) is fails

@@ -8,9 +8,12 @@ from typing import Any
 from salt.exceptions import SaltException
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import is_selector
+from kvmha.core.names import names_in as names_in  # noqa: PLC0414 - for the runner's files
 from kvmha.core.plan import Plan
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
+from kvmha.salt_adapter import misplaced
 from kvmha.salt_adapter.log import keep_quiet
 from kvmha.salt_adapter.modules import exit_status, is_for_people
 from kvmha.salt_adapter.system_salt_master import Master
@@ -25,12 +28,15 @@ def answer_of(
     needs_document: bool = True,
     **kwargs: Any,
 ) -> dict[str, Any]:
-    """Return what a function of this folder answers; an error as ``problems``."""
+    """Return what a function of this folder answers; an error as ``problems``.
+
+    Selectors in the argument ``vms`` are replaced by the names of their VMs.
+    """
     given = {"spec": pillar["kvmha"]} if pillar and "kvmha" in pillar else {}
     try:
         with progress.reminders(is_quiet=bool(opts.get("quiet"))):
             master = master_of(opts, pillar if needs_document else {"kvmha": {}}, minion)
-            return master.call(function, **given, **kwargs)
+            return master.call(function, **given, **_with_selected_vms(master, kwargs))
     except (KvmhaError, SaltException) as error:
         return {"problems": [with_file(opts, str(error))]}
     finally:
@@ -72,15 +78,20 @@ def view(
     return status | {"text": text(answer)} | problems
 
 
-def names_in(given: str | list[str]) -> list[str]:
-    """Return the names in an argument, each once: a list, or a text with commas."""
-    return list(dict.fromkeys(given.replace(",", " ").split() if isinstance(given, str) else given))
+def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]:
+    if not any(map(is_selector, kwargs.get("vms", ()))):
+        return kwargs
+    from kvmha.jobs.system_selection import selected  # noqa: PLC0415 - ADR 80
+
+    return kwargs | {"vms": master.call(selected, words=kwargs["vms"])}
 
 
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:
     """Return the master with the document that is asked for; ``pillar`` may bring one."""
     keep_quiet(opts)
-    return Master.load(opts, str(minion), is_given="kvmha" in (pillar or {}))
+    master = Master.load(opts, str(minion), is_given="kvmha" in (pillar or {}))
+    misplaced.check(lambda: master.cluster(None)[1])
+    return master
 
 
 def with_file(opts: Mapping[str, Any], line: str) -> str:

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import inspect
 import types
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Union, get_args, get_origin
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.values import boolean
+from kvmha.core.values import boolean, nearest
 
 _NAMES = {
     bool: "true or false",
@@ -23,6 +23,45 @@ _NAMES = {
 }
 _ENDLESS = 1e15  # whatever is counted: seconds and bytes are fewer
 _QUOTE = "YAML reads yes, no, on and off as booleans; quote them twice to pass a string"
+# Keys of a request that some clients of salt-api pass on among the function's arguments.
+_OF_SALT_API = ("timeout", "full_return", "tgt", "tgt_type")
+# Words for one thing, however unlike they are spelt.
+_SYNONYMS = (
+    ("name", "vm", "vms"),
+    ("node", "to", "from", "host", "target"),
+    ("test", "dry_run", "preview"),
+)
+
+
+def open_to_any(signature: inspect.Signature) -> inspect.Signature:
+    """Return ``signature`` with a parameter that takes all other keywords."""
+    own = [it for it in signature.parameters.values() if it.kind is not it.VAR_KEYWORD]
+    more = inspect.Parameter("more", inspect.Parameter.VAR_KEYWORD)
+    return signature.replace(parameters=[*own, more])
+
+
+def without_salts(
+    signature: inspect.Signature, kwargs: Mapping[str, Any], *, is_local: bool
+) -> dict[str, Any]:
+    """Return ``kwargs`` without the keywords that Salt adds, such as ``__pub_user``."""
+    added = set() if is_local else {*_OF_SALT_API} - signature.parameters.keys()
+    return {key: it for key, it in kwargs.items() if not key.startswith("__") and key not in added}
+
+
+def unknown(function: str, signature: inspect.Signature, keys: Iterable[str]) -> list[str]:
+    """Return a problem, with the nearest argument, for each of ``keys`` that ``function`` lacks.
+
+    ``**more`` in ``signature`` stands for ``from``, which Python does not permit as a name.
+    """
+    named = (it for it in signature.parameters.values() if it.kind is not it.VAR_POSITIONAL)
+    known = ["from" if it.kind is it.VAR_KEYWORD else it.name for it in named]
+
+    def problem(key: str) -> str:
+        alike = (it for words in _SYNONYMS if key in words for it in words if it in known)
+        hint = nearest(next(alike, key), known) or f"salt-run -d {function} lists its arguments"
+        return str(KvmhaError(f"{function} has no argument {key!r}", hint=hint))
+
+    return [problem(key) for key in keys if key not in known]
 
 
 def by_name(signature: inspect.Signature, args: Any, kwargs: Mapping[str, Any]) -> dict[str, Any]:
@@ -46,6 +85,8 @@ def _convert(name: str, value: Any, annotation: Any) -> Any:
     """Return ``value`` as one of the types of ``annotation``, a text of which is not looked at."""
     if isinstance(value, str) and (annotation is str or name == "spec"):  # spec may be a digest
         return value
+    if name == "confirm" and isinstance(value, list):
+        return ",".join(_convert_items(name, value, (list[str],)))
     is_union = get_origin(annotation) in (Union, types.UnionType)
     hints = get_args(annotation) if is_union else (annotation,)
     kinds = [get_origin(hint) or hint for hint in hints]

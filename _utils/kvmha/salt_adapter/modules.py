@@ -15,13 +15,15 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system
 from kvmha.core.memo import once_per_look
+from kvmha.core.names import confirmation, confirms
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
 from kvmha.pacemaker.cib.masking import masking
 from kvmha.pillar import inline_secrets, load_own
 from kvmha.pillar.document import PLANNED, OwnDocument, files_beside, secrets_of
-from kvmha.salt_adapter.arguments import by_name
+from kvmha.salt_adapter import misplaced
+from kvmha.salt_adapter.arguments import by_name, open_to_any, unknown, without_salts
 from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.log import hide_unclosed
 from kvmha.salt_adapter.screen import for_people
@@ -62,27 +64,37 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     """Give a function of a runner arguments of the types that it names; answer where one cannot be.
 
     Answer also when a signal ends it. ``salt-run`` would show either with all lines of code that
-    led to it.
+    led to it. Salt is told that any keyword is welcome: for an unknown one, ``salt-run`` would
+    exit with 0, and salt-api would call the function without it.
     """
     signature = inspect.signature(function)
+    vars(function)["__signature__"] = open_to_any(signature)
     run = as_promised(function.__globals__)(reporting_errors(function))
 
-    def failed(problem: str) -> dict[str, Any]:
-        return exit_status(function.__globals__["__context__"], False) | {"problems": [problem]}
+    def failed(*problems: str) -> dict[str, Any]:
+        return exit_status(function.__globals__["__context__"], False) | {"problems": [*problems]}
 
     def answered(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
+        is_local = _is_asked_here(function.__globals__.get("__opts__", {}))
+        kwargs = without_salts(signature, kwargs, is_local=is_local)
+        if problems := unknown(f"kvmha.{function.__name__}", signature, kwargs):
+            return failed(*problems)
+        asked = misplaced.Call(function.__name__, signature, args, kwargs)
+        listed = args if function.__code__.co_flags & inspect.CO_VARARGS else ()
         try:
-            given = by_name(signature, args, kwargs)
+            given = by_name(signature, () if listed else args, kwargs)
+            asked.refuse_several(given)
         except KvmhaError as error:
-            return failed(str(error))
+            return failed(str(error), *asked.guesses())
         except TypeError as error:  # salt-run would exit with 0
-            return failed(f"{error} (hint: salt-run -d kvmha.{function.__name__})")
+            hint = f"salt-run -d kvmha.{function.__name__}"
+            return failed(f"{error} (hint: {hint})", *asked.guesses())
         for name in ("silent", "interval"):
             if given.get(name, 0) < 0:
                 return failed(f"{name} must not be negative")
         answer: Any = {"retcode": 1}
-        with signals.noted() as received:
-            answer = run(**given)
+        with signals.noted() as received, asked.watched():
+            answer = asked.explained(run(*listed, **given))
         if received and isinstance(answer, dict) and answer.get("retcode"):
             hint = "repeat the command to do what is left"
             return failed(f"interrupted by {received[0]} (hint: {hint})")
@@ -293,20 +305,6 @@ def disruptive(
     return decorate
 
 
-def only(given: Mapping[str, Any], name: str) -> Any:
-    """Return the argument ``name`` of ``given``, or an empty text; refuse any other as Salt does.
-
-    For functions that take ``**more`` since ``name`` is a word of Python's own: Salt then lets
-    every typing mistake pass.
-    """
-    from salt.utils import args  # noqa: PLC0415 - the library loads without Salt
-
-    own = args.clean_kwargs(**given)
-    if others := {key: value for key, value in own.items() if key != name}:
-        args.invalid_kwargs(others)
-    return own.get(name, "")
-
-
 def allowance(pillar: Mapping[str, Any]) -> Allowance:
     """Return the disruption that the minion's pillar allows.
 
@@ -333,9 +331,10 @@ def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:
-    """Raise Refused unless ``confirm`` is ``name``, what is hit by ``act`` ("stops db1")."""
-    if str(confirm) != name:
-        hint = f"repeat the command with confirm={name}; with test=True nothing is changed"
+    """Raise Refused unless ``confirm`` has the names in ``name``: all that ``act`` hits."""
+    if not confirms(str(confirm), name):
+        needed = confirmation(name)
+        hint = f"repeat the command with confirm={needed}; with test=True nothing is changed"
         raise Refused(f"not confirmed: this {act}", hint=hint)
 
 

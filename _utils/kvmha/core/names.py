@@ -1,0 +1,32 @@
+"""Several names in one argument: lists, selectors of VMs, and their confirmation. See ADR 98."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+
+_SELECTOR = re.compile(r"^(tag|tier|host):|[*?\[]")
+_MOST_TO_TYPE = 3
+
+
+def names_in(given: str | list[str]) -> list[str]:
+    """Return the names in an argument, each once: a list, or a text with commas."""
+    return list(dict.fromkeys(given.replace(",", " ").split() if isinstance(given, str) else given))
+
+
+def is_selector(word: str) -> bool:
+    """Return True for ``web*``, ``tag:prod`` and the like, which no VM can have as its name."""
+    return bool(_SELECTOR.search(word))
+
+
+def confirms(confirm: str, names: str) -> bool:
+    """Return True if ``confirm`` is exactly these ``names`` in any order, or their short form."""
+    return {*names_in(confirm)} == {*names_in(names)} or confirm == confirmation(names)
+
+
+def confirmation(names: str) -> str:
+    """Return the value of ``confirm`` to propose: a few ``names``, or a short form of many."""
+    listed = sorted(names_in(names))
+    if len(listed) <= _MOST_TO_TYPE:
+        return names
+    return f"{len(listed)}-vms-{hashlib.sha256(','.join(listed).encode()).hexdigest()[:6]}"
