@@ -18,7 +18,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.secrets import REFERENCE
 from kvmha.host.system_homes import housed
 from kvmha.pillar import load_own
-from kvmha.pillar.document import own_document, secret_of, with_passwords
+from kvmha.pillar.document import PLANNED, own_document, secret_of, with_passwords
 from kvmha.salt_adapter import progress_events
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import own_path, unless_as_found, user_errors
@@ -28,6 +28,7 @@ from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import desired_xml, system_live, system_offers
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import system as domain_system
+from kvmha.vms.domain.system_contents import Minion
 from kvmha.vms.libvirt import desired as libvirt_desired
 from kvmha.vms.libvirt import system_daemons as daemons
 from kvmha.vms.libvirt import system_selinux as selinux
@@ -77,8 +78,8 @@ def apply(
     """Create a VM's directory and missing disks, and write its domain XML.
 
     Existing disks are never overwritten. A volume or device is written only if it is blank, was
-    left incomplete by an earlier run, or is listed in ``consent:overwrite``. An installer runs
-    once, on this node, and the call waits for it.
+    left incomplete by an earlier run, or is listed in ``consent:overwrite``. An unattended
+    installer runs once, as a task on this node, and the call waits for it.
 
     Changes take effect at the next VM start. With ``live``, changes to balloon memory, the
     current number of vCPUs, disks and network interfaces take effect immediately where possible.
@@ -317,9 +318,10 @@ def heartbeat(spec: dict[str, Any] | None = None, vm: str = "") -> dict[str, Any
     return {"kind": "cpu", "value": state.cpu_time if state else 0}
 
 
-def _minion(fetch: Callable[[str], str] = str) -> domain_system.Minion:
+def _minion(fetch: Callable[[str], str] = str) -> Minion:
     percents = partial(progress_events.percents, _progress)
-    return domain_system.Minion(__opts__["id"], fetch, _read_text, _progress, percents)
+    deferred = tuple(__pillar__.get(PLANNED, {}).get("deferred", ()))
+    return Minion(__opts__["id"], fetch, _read_text, _progress, percents, deferred)
 
 
 def _read_text(source: str) -> str:

@@ -20,6 +20,7 @@ prepare_start() {
         echo "ocf-exit-reason:cannot prepare the UEFI or TPM state of $name in $folder"
         return 1
     fi
+    take_cd_request
 }
 
 await_libvirt() { # which may be starting or restarting
@@ -31,12 +32,13 @@ await_libvirt() { # which may be starting or restarting
     done
 }
 
-# The stock agent deals with a domain that libvirt has already. Sets `output`.
+# The stock agent deals with a domain that libvirt has already. Sets `output` and `from_cd`.
 create_domain() {
     local status pattern='connect to the hypervisor|domain .* already'
     capture within "$action_timeout" "$BASH" "$0" prepare-start || return
+    if [[ $output =~ boot-cd:([a-z-]+) ]]; then from_cd=${BASH_REMATCH[1]}; fi
     if has_shutdown_order && ! needs_stock && [[ ! -e $status_file && ! -e $definition ]]; then
-        capture within "$action_timeout" "${VIRSH[@]}" create "$shared_xml"
+        capture within "$action_timeout" "${VIRSH[@]}" create "$shared_xml" ${from_cd:+--paused}
         status=$?
         if ((status != 1)) || [[ ! $output =~ $pattern ]]; then return $status; fi
     fi
@@ -45,7 +47,7 @@ create_domain() {
 
 # No error is a hard one: a missing XML file may return.
 start() {
-    local sickness output complaint
+    local sickness output complaint from_cd
     if is_known_to_run; then
         enter running "the VM runs already"
         return $OCF_SUCCESS
@@ -58,7 +60,13 @@ start() {
     write_file "$starting" '' || fail "this host cannot start VMs: $run is full or read-only"
     create_domain
     case $? in
-        0) KVMHA_STARTING=$starting await_guest $((deadline - 2)) && complaint='' ;;
+        0)
+            if [[ $from_cd ]] && ! boot_from_cd "$from_cd"; then
+                complaint="QEMU did not take the boot order for the CD"
+            elif KVMHA_STARTING=$starting await_guest $((deadline - 2)); then
+                complaint=''
+            fi
+            ;;
         # The marker stays: libvirt may still be at it.
         "$TIMED_OUT") fail "$name did not start in $action_timeout s; see start_timeout" ;;
         *)

@@ -89,4 +89,4 @@ def test_only_the_data_of_an_image_has_to_fit(kind, tmp_path):
 def test_the_media_of_an_installer_have_to_fit(tmp_path):
     (tmp_path / "iso").write_bytes(bytes(3 * MIB))
     with small(tmp_path / "store") as store, pytest.raises(KvmhaError, match="installer needs 3"):
-        install._copy(str(tmp_path / "iso"), str(store / "install.iso"))
+        install.copy_medium(str(tmp_path / "iso"), str(store / "install.iso"))

@@ -9,7 +9,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-import yaml
 
 from benchmarks.vms_inside import document
 from kvmha.calls.system_node_calls import NodeContext
@@ -37,7 +36,6 @@ from kvmha.vms.libvirt import system_binding
 from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt
 from kvmha.vms.libvirt.system_dry_run import refusal, refusals
 from kvmha.vms.snapshots.system_machine import Machine
-from tests.conftest import ROOT
 from tests.contract import saved_vms
 from tests.contract.libvirtd import QEMU_CONF, private
 from tests.contract.saved_vms import MINION
@@ -256,12 +254,13 @@ def test_a_new_vm_gets_no_files_and_holds_up_no_other(site):
     assert not isinstance(raised.value, Refused) and not site.xml.parent.exists()
 
 
-def test_the_rescue_boot_of_the_manual_starts_and_can_be_undone(site, tmp_path):
-    page = (ROOT / "docs/how-to/domains.md").read_text().partition("## Boot from a rescue")[2]
-    block = page.split("```")[1].removeprefix("yaml").replace("/srv/vmstore/iso", str(tmp_path))
+def test_a_boot_order_for_another_drive_starts_and_can_be_undone(site, tmp_path):
+    drive = {"type": "file", "device": "cdrom", "target": {"dev": "sdf", "bus": "sata"}}
+    drive |= {"source": {"file": f"{tmp_path}/rescue.iso"}, "boot": {"order": 1}}
+    disks = [{"target": {"dev": "vda"}, "boot": {"order": 2}}, drive]
     (tmp_path / "rescue.iso").write_bytes(bytes(2048))
     site.deploy(domain=BOOT_ORDER)
-    site.deploy(domain=yaml.safe_load(block)["kvmha"]["vms"][0]["domain"])
+    site.deploy(domain={"devices": {"disks": disks}})
     site.start()
     assert domain.parse(site.libvirt.xml("app1")).xpath("//disk[boot/@order=1]/@device") == [
         "cdrom"

@@ -6,6 +6,7 @@ The image has SUSE's layout and the Linux guest's kernel. A shell script stands 
 from __future__ import annotations
 
 import subprocess
+import sys
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,6 +21,8 @@ from kvmha.vms.domain.desired import build
 from kvmha.vms.install import system as installation
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema_disks import Disk, Install
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import INSTALLATION
 from lab import linux_guest
 from tests.contract.libvirtd import QEMU_CONF, private
 from tests.contract.test_libvirt import lab_spec, virsh
@@ -78,9 +81,8 @@ class Installation:
     def run(self, cmdline, timeout=120_000, on_progress=print):
         vm = replace(self.vm, install=Install(iso=str(self.iso), cmdline=cmdline, timeout=timeout))
         root = build(self.spec, vm)
-        installation.install(
-            Runner(), self.spec, vm, root, fetch=str, read_text=str, on_progress=on_progress
-        )
+        with tasks.running(str(self.folder), INSTALLATION, "ha-host1", on_progress) as task:
+            installation.install(Runner(), self.spec, vm, root, fetch=str, read_text=str, task=task)
 
     @property
     def console(self):
@@ -126,8 +128,11 @@ def test_an_installer_that_fails_shows_its_console_and_the_next_run_installs(ins
 
 @pytest.mark.slow
 def test_the_next_run_waits_for_an_installer_and_notices_that_it_was_destroyed(installer, libvirt):
-    with pytest.raises(TimedOut, match="the installer of web1 is still running after 1s"):
+    with pytest.raises(TimedOut, match="the installer of web1 was powered off after 1s"):
         installer.run("write=half ask=1", timeout=1000)
+    assert "web1" not in libvirt.domains()
+    with pytest.raises(SystemExit):
+        installer.run("write=half ask=1", on_progress=sys.exit)
     eventually(lambda: "" if "repository" in installer.console else "it boots", timeout=120)
 
     with pytest.raises(KvmhaError, match=r"did not finish \(libvirt reports: destroyed\)"):

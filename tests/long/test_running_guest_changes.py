@@ -263,6 +263,9 @@ def test_a_card_reaches_its_vlan_and_no_other(node):
     node.deploy()
     node.sees("cat /sys/class/net/eth0/address", CARD["mac"])
     assert (node.pings(42), node.pings(43), node.pending()) == (True, False, {})
+    node.web1["interfaces"][0]["vlan"] = 43
+    node.deploy()
+    assert (node.pings(42), node.pings(43), node.pending()) == (False, True, {})
     node.web1["interfaces"] = []
     node.deploy(UNPLUG)
     node.sees("ls /sys/class/net", "lo")

@@ -10,6 +10,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.deployment import cluster_plan
 from kvmha.deployment import system_copies as copies
+from kvmha.deployment import system_installations as installations
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
 from kvmha.host.desired_runtime import RESET
@@ -40,9 +41,10 @@ def left(master: Master) -> tuple[list[str], list[str]]:
         decided.due.idle.pop(VALIDATED, None)
     is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
     parts = cluster_plan.parts(listed, seen.answers)
+    remaining = cluster_plan.joined(parts.values(), Allowance()).lines
     lines = [
         line.text(names)
-        for line in copies.set_aside(master, cluster_plan.joined(parts.values(), Allowance()).lines)
+        for line in copies.set_aside(master, installations.set_aside(master, remaining))
         # A timer's run may fail at any time; the status reports that.
         if not line.change.address.endswith(RESET)
     ]

@@ -1,4 +1,4 @@
-"""The last step of a deployment: it moves disks and whole VMs, without the cluster's lock."""
+"""The last step of a deployment: disk moves and installations, without the cluster's lock."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Disruption, Plan
 from kvmha.deployment.cluster_plan import Line
+from kvmha.deployment.system_installations import install
 from kvmha.host.system_homes import housed
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import latest
@@ -38,26 +39,30 @@ def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
 
 
 def as_state(master: Master) -> dict[str, Any]:
-    """Copy the disks of one VM after the other; return the result of a state."""
-    hosts, master.run.deployment.copies = master.run.deployment.copies, {}
-    if not hosts or master.opts["test"]:
+    """Run the task of one VM after the other; return the result of a state."""
+    decided = master.run.deployment
+    tasks = [(copy, "disks: copying those of", *it) for it in decided.copies.items()]
+    tasks += [(install, "vms: installing", *it) for it in decided.installations.items()]
+    cause = "after a disk move" if decided.copies else "after an installation"
+    decided.copies, decided.installations = {}, {}
+    if not tasks or master.opts["test"]:
         return {"result": True, "changes": {}, "comment": "Nothing is due.", "is_idle": True}
     pillar, cluster = master.cluster(None)
     job, errors = Job(master, pillar, cluster, latest(master, None)), []
     done: dict[str, Plan] = {}
-    allow = master.run.deployment.limit or allowance(master.pillar)
-    for vm, node in hosts.items():
-        master.progress(f"disks: copying those of {vm}; other jobs can run meanwhile")
+    allow = decided.limit or allowance(master.pillar)
+    for task, title, vm, node in tasks:
+        master.progress(f"{title} {vm}; other jobs can run meanwhile")
         try:
-            copied = job.task(node, copy, vm, allow.to_dict())
-            done[node] = Plan.joined([done.get(node, Plan()), copied])
-            if any(map(relocation_plan.is_relocation, copied.changes)):
+            made = job.task(node, task, vm, allow.to_dict())
+            done[node] = Plan.joined([done.get(node, Plan()), made])
+            if any(map(relocation_plan.is_relocation, made.changes)):
                 job.ask_each(master.in_service(cluster), relocation.link_tpm, vm)
         except KvmhaError as error:
             errors.append(str(error))
     whole = Plan.joined(done.values())
-    if whole and not lock.holder(master, cluster):  # the latest backup names deleted files
-        whole = whole.noted(*around_change(master, "after a disk move").notes)
+    if whole and not lock.holder(master, cluster):  # the latest backup is outdated
+        whole = whole.noted(*around_change(master, cause).notes)
     return {
         "result": not errors,
         "changes": whole.salt_changes(),

@@ -24,6 +24,7 @@ from kvmha.vms import system_names as names
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.format import is_unfinished
 from kvmha.vms.schema import Vm
+from kvmha.vms.system_disks import awaits_installer
 from kvmha.vms.system_folder import begun
 from kvmha.vms.tasks.record import busy, is_blocking
 
@@ -50,11 +51,18 @@ def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
 
 
 def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
-    """Return the VMs that ``plan`` gives a resource during a task. Their storage may hang."""
+    """Return the VMs that ``plan`` gives a resource before or during a task.
+
+    Their storage may hang.
+    """
+
+    def is_busy(vm: Vm) -> bool:
+        return lock.is_blocked(spec.folder_of(vm)) or awaits_installer(spec, vm)
+
     made = {it.address for it in plan.changes if it.action is Action.CREATE}
     new = (vm for vm in spec.vms if f"{PRIMITIVE}/vm-{vm.name}" in made)
-    looks = {vm.name: partial(lock.is_blocked, spec.folder_of(vm)) for vm in new}
-    return [vm for vm, is_busy in at_once(looks, _LOOK_SECONDS)[0].items() if is_busy]
+    looks = {vm.name: partial(is_busy, vm) for vm in new}
+    return [vm for vm, waits in at_once(looks, _LOOK_SECONDS)[0].items() if waits]
 
 
 def spare_busy(spec: ClusterSpec, plan: Plan) -> None:

@@ -15,6 +15,7 @@ if TYPE_CHECKING:  # every command loads this file, and few need these
     from kvmha.deployment.steps import Step
     from kvmha.observing.facts.snapshot import Snapshot
     from kvmha.spec.cluster import ClusterSpec
+    from kvmha.vms.schema import Vm
 
 PowerCuts = set[tuple[str, int]]  # VM and time
 
@@ -71,6 +72,8 @@ class Deployment:
     expected: Sequence[tuple[Step, str, Plan]] = ()  # with the node that planned the changes
     unreported: set[str] = field(default_factory=set)  # addresses that no node has changed yet
     copies: Mapping[str, str] = field(default_factory=dict)  # VM with disks to copy -> its node
+    deferred: Sequence[Vm] = ()  # new VMs whose unattended installation comes last
+    installations: dict[str, str] = field(default_factory=dict)  # those that are due -> their node
     growth: set[str] | None = None  # addresses of the storage that may grow
 
 

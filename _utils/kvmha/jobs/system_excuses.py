@@ -62,7 +62,10 @@ def end(master: Master) -> None:
 
 
 def applied(master: Master, snapshot: Snapshot, *, is_partial: bool = False) -> Snapshot:
-    """Return a later ``snapshot`` with the excuses. A VM that has recovered loses its excuse."""
+    """Return a later ``snapshot`` with the excuses. A VM that has recovered loses its excuse.
+
+    Nothing waits for a VM that is installed at the end of the run, or for its tier's address.
+    """
     if not (run := master.run.excuses):
         return snapshot
     snapshot = replace(snapshot, excused=run.record.excused)
@@ -70,7 +73,12 @@ def applied(master: Master, snapshot: Snapshot, *, is_partial: bool = False) -> 
         run.record = replace(run.record, excused=tuple(sorted(set(snapshot.excused) - well)))
         if run.is_kept:
             keep(master)
-    return replace(snapshot, excused=run.record.excused)
+    deferred = master.run.deployment.deferred
+    later = [
+        *(f"vm-{vm.name}" for vm in deferred),
+        *(f"vip-{vm.tier}" for vm in deferred if vm.tier),
+    ]
+    return replace(snapshot, excused=tuple(dict.fromkeys([*run.record.excused, *later])))
 
 
 def blamed(master: Master, snapshot: Snapshot) -> list[str]:

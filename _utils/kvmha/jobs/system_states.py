@@ -49,6 +49,7 @@ def run_states(
     }
     planned |= {"moves": decided.targets} if decided.targets else {}
     planned |= {"new": True} if master.run.is_new else {}
+    planned |= {"deferred": [vm.name for vm in decided.deferred]} if decided.deferred else {}
     kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
     nodes = Nodes.of(master, digest, cluster)
     replies = nodes.replies([*map(cluster.name_of_minion, minions)], "state.sls", kwargs)

@@ -130,10 +130,11 @@ class Seed:
 
 @vocabulary(frozen=True)
 class Install:
-    """``vms[].install``: an installation that runs once, before the cluster starts the VM.
+    """``vms[].install``: an installation that runs once, on new disks.
 
     Set either `iso`, or `kernel` and `initrd`. Each is a path on the nodes, `salt://` or
-    `http(s)://`. The installation ends when the installer first reboots or powers off.
+    `http(s)://`. An `iso` without `answers` or `cmdline` is a CD for an installation by hand.
+    Any other installation is a task, which ends when the installer first reboots or powers off.
     """
 
     iso: str = field(
@@ -167,7 +168,7 @@ class Install:
     )
     timeout: int = field(
         "duration",
-        "Timeout for the installation.",
+        "Timeout for an unattended installation.",
         default=7_200_000,
         minimum=1000,
         example="2h",
@@ -177,3 +178,13 @@ class Install:
     def is_wanted(self) -> bool:
         """Whether there is an installer at all."""
         return bool(self.iso or self.kernel)
+
+    @property
+    def is_by_hand(self) -> bool:
+        """Whether the installer is only a CD, from which the VM boots under the cluster."""
+        return bool(self.iso) and not (self.answers or self.cmdline)
+
+    @property
+    def is_unattended(self) -> bool:
+        """Whether the installer is a task, after which the cluster gets the VM."""
+        return self.is_wanted and not self.is_by_hand

@@ -175,6 +175,13 @@ def note_install(spec: ClusterSpec, vm: Vm, state: str) -> None:
     _write_record(spec, vm, replace(_read_record(spec, vm), install=state))
 
 
+def awaits_installer(spec: ClusterSpec, vm: Vm) -> bool:
+    """Return True if ``vm`` has its disks, and its unattended installation has yet to succeed."""
+    if not vm.install.is_unattended or any(disk.existing for disk in vm.disks):
+        return False
+    return _read_record(spec, vm).install == domain_disks.STARTED
+
+
 def _make_iso(runner: Runner, options: list[str]) -> None:
     for maker in _MAKERS:
         argv, env = [*maker, *options], {"SOURCE_DATE_EPOCH": _EPOCH}

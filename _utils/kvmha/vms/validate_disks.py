@@ -10,6 +10,7 @@ from kvmha.disks.sources import Source, sources, target_names
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.spec.rules import rule
+from kvmha.vms.cdrom import places
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 
@@ -186,6 +187,17 @@ def installers_are_complete(spec: ClusterSpec) -> Iterator[Problem]:
         elif installer.is_wanted and not vm.disks:
             message = f"'{vm.name}' has no disk to install on"
             yield Problem(place, message, "add a disk to disks", "INSTALL_DISKLESS")
+
+
+@rule("vms[].cdrom")
+def cds_are_beside_their_vm(spec: ClusterSpec) -> Iterator[Problem]:
+    """Require a CD to be on a filesystem that is mounted wherever its VM runs."""
+    for i, vm in enumerate(spec.vms):
+        mounts = places.mounts(spec, vm) if vm.cdrom else []
+        if mounts and not places.is_within(vm.cdrom, mounts):
+            message = f"{vm.cdrom} is not on a filesystem of '{vm.name}'"
+            hint = f"copy the image to {mounts[0]}/iso, and set that path"
+            yield Problem(f"vms[{i}].cdrom", message, hint, "CDROM_ELSEWHERE")
 
 
 def _disks(spec: ClusterSpec) -> Iterator[tuple[str, Vm, Disk]]:

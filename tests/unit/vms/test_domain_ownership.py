@@ -75,7 +75,9 @@ def test_what_leaves_the_pillar_leaves_the_xml(name, vm_of):
     changes, text = applied(vm_of(after), text)
     assert changes
     values = " ".join(
-        f"{path}={value}" for path, value in domain.values(domain.parse(text)).items()
+        f"{path}={value}"
+        for path, value in domain.values(domain.parse(text)).items()
+        if not path.startswith("disk[hdd]")  # the CD drive
     )
     assert not [removed for removed in gone if removed in values]
     assert applied(vm_of(after), text)[0] == []

@@ -195,7 +195,7 @@ def test_the_uuid_is_the_one_that_the_guest_saw():
 
 def test_unchanged_windows_boots_from_sata_and_can_use_all_cpus(example):
     root, preview = deployed(replace(VIRTUALBOX, is_uefi=False, vcpus=8, cores=3), example)
-    assert root.xpath("//disk/target/@bus") == ["sata"]
+    assert root.xpath("//disk[source]/target/@bus") == ["sata"]
     assert root.xpath("cpu/topology/@sockets") == ["1"] and root.findtext("genid")
     for words in ("no usable layout", "UUID: a new one", "generation ID: a new one"):
         assert words in preview

@@ -32,7 +32,7 @@ def written(spec, text=None):
 def drives(text):
     return [
         " ".join(disk.xpath("@device | target/@dev") + [tag.tag for tag in disk.xpath("readonly")])
-        for disk in domain.parse(text).iterfind("devices/disk")
+        for disk in domain.parse(text).iterfind("devices/disk[source]")
     ]
 
 

@@ -15,8 +15,7 @@ from kvmha.jobs.system_runner import Step, Work, run
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm_checks import system_node
 from kvmha.salt_adapter.system_salt_master import Master
-
-_LONGEST_SECONDS = 24 * 3600
+from kvmha.vms.system_suspension import LONGEST_SECONDS
 
 
 def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) -> dict[str, Any]:
@@ -33,7 +32,7 @@ def _seconds(duration: str) -> int:
     except ValueError:
         text = f"duration: {duration!r} is not a number with a unit"
         raise KvmhaError(text, hint="for example duration=30min or duration=2h") from None
-    if seconds > _LONGEST_SECONDS:
+    if seconds > LONGEST_SECONDS:
         hint = "use duration=24h at most, or remove the VM's monitor from the pillar"
         raise KvmhaError(f"duration: {duration} is more than a day", hint=hint)
     return seconds

@@ -32,7 +32,7 @@ def create(
     require_name(name)
 
     def work(job: Job) -> Work:
-        node = _node(job, vm)
+        node = node_with_files(job, vm)
         todo = job.ask(node, snapshot_node.plan_create, vm, name)
         act = partial(job.ask, node, snapshot_node.create, vm, name, description)
         return _work(todo, act, f"taking the snapshot {name} of {vm}")
@@ -48,7 +48,7 @@ def delete(
     """Delete a snapshot; see ``salt-run kvmha.delete_snapshot``."""
 
     def work(job: Job) -> Work:
-        node = _node(job, vm)
+        node = node_with_files(job, vm)
         todo = job.ask(node, snapshot_node.plan_delete, vm, name)
         act = partial(job.task, node, snapshot_node.delete, vm, name)
         steps = _work(todo, act, f"deleting the snapshot {name} of {vm}")
@@ -79,7 +79,7 @@ def revert(
     """Take a VM back to a snapshot; see ``salt-run kvmha.revert_vm``."""
 
     def work(job: Job) -> Work:
-        node = _node(job, vm)
+        node = node_with_files(job, vm)
         todo = job.ask(node, snapshot_node.plan_revert, vm, name)
         act = partial(job.ask, node, snapshot_node.revert, vm, name)
         steps = _work(todo, act, f"reverting {vm} to {name}")
@@ -129,7 +129,8 @@ def text(answer: Mapping[str, Any]) -> str:
     return "\n".join(table([_COLUMNS, *rows])) if rows else "There are no snapshots."
 
 
-def _node(job: Job, vm: str) -> str:
+def node_with_files(job: Job, vm: str) -> str:
+    """Return the node that runs ``vm``, or else one that can read its files."""
     return job.node_for(vm) if job.hosts([vm]) else _reader(job)
 
 

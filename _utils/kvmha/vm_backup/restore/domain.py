@@ -17,6 +17,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import SavedDisk
 from kvmha.vms.adopt.desired import PathFacts, snippet
+from kvmha.vms.cdrom.desired import DRIVE
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
 from kvmha.vms.domain import hardware as domain_hardware
@@ -56,7 +57,7 @@ _ANEW = (
     "name | uuid | metadata | resource | seclabel | os/nvram/* | devices/emulator | devices/serial"
     " | devices/console | devices/graphics | devices/audio[@type='none'] | devices/*/alias"
     f" | devices/channel[target/@name='{AGENT}'] | devices/disk/source | devices/disk/backingStore"
-    " | devices/interface/target | //comment()"
+    f" | devices/interface/target | {DRIVE} | //comment()"
 )
 
 

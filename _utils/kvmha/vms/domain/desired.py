@@ -17,6 +17,7 @@ from kvmha.core.secrets import fingerprint
 from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import desired_monitor
+from kvmha.vms.cdrom import desired as cdrom
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import desired_disks as domain_disks
 from kvmha.vms.domain import desired_hardware, desired_label, generation, overlays, pci
@@ -156,12 +157,14 @@ def complete(
         desired_hardware.add(root, named, hardware, stored, _console_log(spec, vm))
         desired_label.add(root, spec, vm, stored, offers or {})
         result = _with_settings(root, vm)
+    cdrom.add_drive(result, vm, stored)
     generation.keep(result, stored, is_preview=offers is None)
     if stored is None:
         domain_merge.mark_owned(result)
     else:
-        result = domain_merge.merge(stored, result)
+        result = domain_merge.merge(cdrom.emptied(stored), result)
         desired_hardware.fit_cores(result, vm)
+    cdrom.load(result, vm, stored)
     domain_disks.put_seed_last(result, spec, vm)
     if hardware:
         before = stored

@@ -23,12 +23,14 @@ from kvmha.disks import sources as disk_sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
+from kvmha.vms.domain.merge import owned
 from kvmha.vms.domain.schema_disks import DomainDisk
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 
 RECORD, SEED, ANSWERS = "disks.json", "seed.iso", "answers.iso"
 STARTED, FILLED, FINISHED = "started", "filled", "finished"
+INSTALL = "install"  # ends the address of an unattended installation
 # Targets for media: from the end of the first SATA controller, and far behind any virtio disk.
 _TARGETS = {
     "sata": [f"sd{letter}" for letter in "fedcbaghijklmnopqrstuvwxyz"],
@@ -176,7 +178,23 @@ def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
     if seed_texts(vm):
         add_medium(devices, seed_path(spec, vm), had, _seed_bus(spec, vm, stored))
     if vm.driver_disk:  # the VM starts without it
+        had |= dict.fromkeys(_driver_drives(spec, vm, stored), vm.driver_disk)
         add_medium(devices, vm.driver_disk, had).find("source").set("startupPolicy", "optional")
+
+
+def _driver_drives(spec: ClusterSpec, vm: Vm, stored: Any) -> list[str]:
+    """Return the target of a former ``driver_disk``: another image goes into the same drive."""
+    if stored is None:
+        return []
+    entries = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
+    named = {entry.target.get("dev") for entry in entries if entry.source}
+    drives = "devices/disk[@device='cdrom'][not(alias)][source/@file != $seed]"
+    files = {
+        target: overlays.file_of(drive)
+        for drive in select(stored, drives, seed=seed_path(spec, vm))
+        if (target := overlays.target_of(drive)) not in named and f"disk[{target}]" in owned(stored)
+    }
+    return [] if vm.driver_disk in files.values() else list(files)
 
 
 def _seed_bus(spec: ClusterSpec, vm: Vm, stored: Any) -> str:
@@ -192,7 +210,9 @@ def _seed_bus(spec: ClusterSpec, vm: Vm, stored: Any) -> str:
 def put_seed_last(root: Any, spec: ClusterSpec, vm: Vm) -> None:
     """Put a virtio seed behind all other disks of ``root``: libvirt boots the first one."""
     for drive in seed_drives(root, spec, vm):
-        later = select(drive, "self::*[@device='disk']/following-sibling::disk")
+        later = select(
+            drive, "self::*[@device='disk']/following-sibling::disk[not(@device='cdrom')]"
+        )
         if later and seed_texts(vm):
             later[-1].addnext(drive)
 
@@ -234,8 +254,10 @@ def changes(
     if installs(vm, observed, files=files):
         medium = vm.install.iso or vm.install.kernel
         limit = values.duration(vm.install.timeout)
-        description = f"install from {medium}, timeout {limit}"
-        planned.append(Change(Action.RUN, f"domain:{vm.name}:install", None, description))
+        key, text = INSTALL, f"install from {medium}, timeout {limit}"
+        if vm.install.is_by_hand:
+            key, text = "cdrom", f"insert {medium}, for an installation by hand"
+        planned.append(Change(Action.RUN, f"domain:{vm.name}:{key}", None, text))
     elif vm.install.is_wanted and observed.install != FINISHED:
         notes.append(f"{vm.name}: installation skipped because its disks already exist")
     if observed.lacks_seed:

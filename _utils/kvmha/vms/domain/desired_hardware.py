@@ -64,7 +64,8 @@ def choose(
     _refuse_unfit(vm, system, machine, plain)
     panic = was.panic if was else _PANIC if stored is None else ""
     version = was.version if was else "2" if stored is None and system == WINDOWS else ""
-    return Hardware(system, hypervisor, cpu, machine, panic, version)
+    cdrom = was.cdrom if was else "yes" if stored is None else ""
+    return Hardware(system, hypervisor, cpu, machine, panic, version, cdrom)
 
 
 def _machine(spec: ClusterSpec, plain: Element, stored: Element | None) -> str:
@@ -118,7 +119,7 @@ def add(root: Element, vm: Vm, hardware: Hardware, stored: Element | None, log: 
     if vm.machine in ("", Q35, I440FX):
         root.find("os/type").set("machine", hardware.machine)
     has_mode = settings.cpu and settings.cpu.mode not in (None, "custom")
-    if not has_mode and not _is_foreign(stored, "cpu[@mode or model]", "cpu@mode", "cpu.model"):
+    if not has_mode and not is_foreign(stored, "cpu[@mode or model]", "cpu@mode", "cpu.model"):
         # libvirt's own check rejects some models that it reports as usable.
         cpu = domain.add(root, "cpu", mode="custom", match="exact", check="none")
         domain.add(cpu, "model", hardware.cpu, fallback="forbid")
@@ -164,7 +165,7 @@ def fit_cores(root: Element, vm: Vm) -> None:
 def _add_socket(root: Element, vm: Vm, stored: Element | None) -> None:
     """libvirt would make a socket of each vCPU, and desktop editions of Windows use only two."""
     named = vm.domain.cpu if vm.domain else None
-    if (named and named.topology) or _is_foreign(stored, "cpu/topology", "cpu.topology"):
+    if (named and named.topology) or is_foreign(stored, "cpu/topology", "cpu.topology"):
         return
     if root.find("cpu") is None:
         domain.add(root, "cpu")
@@ -180,7 +181,7 @@ def _add_windows(root: Element, vm: Vm, stored: Element | None) -> None:
     system, features, clock, devices = map(root.find, ("os", "features", "clock", "devices"))
     named = vm.domain.os if vm.domain else None
     has_firmware = named and (named.loader or named.firmware == "bios")
-    if not has_firmware and not _is_foreign(stored, "os/loader[text()]", "os.loader"):
+    if not has_firmware and not is_foreign(stored, "os/loader[text()]", "os.loader"):
         system.set("firmware", "efi")
         firmware = domain.add(system, "firmware")
         domain.add(firmware, "feature", enabled="yes", name="enrolled-keys")
@@ -206,10 +207,10 @@ def _add_windows(root: Element, vm: Vm, stored: Element | None) -> None:
 def _lacks(vm: Vm, stored: Element | None, tag: str, key: str) -> bool:
     """Return True if neither ``domain`` nor somebody else has given the VM such a device."""
     named = vm.domain and vm.domain.devices and getattr(vm.domain.devices, key)
-    return not named and not _is_foreign(stored, f"devices/{tag}", tag)
+    return not named and not is_foreign(stored, f"devices/{tag}", tag)
 
 
-def _is_foreign(stored: Element | None, path: str, *addresses: str) -> bool:
+def is_foreign(stored: Element | None, path: str, *addresses: str) -> bool:
     """Return True if ``stored`` has ``path``, and none of ``addresses`` came from the pillar."""
     if stored is None or not select(stored, path):
         return False

@@ -43,7 +43,8 @@ class Hardware:
     """What a VM was created with. ``type`` is the hypervisor for which ``cpu`` was chosen.
 
     ``panic`` is the model of its panic device; VMs from before that default have none. With
-    ``version`` 2, Windows has a generation ID and a single CPU socket.
+    ``version`` 2, Windows has a generation ID and a single CPU socket. With ``cdrom``, it has a CD
+    drive.
     """
 
     os: str
@@ -52,6 +53,7 @@ class Hardware:
     machine: str
     panic: str = ""
     version: str = ""
+    cdrom: str = ""
 
 
 @dataclass(frozen=True)

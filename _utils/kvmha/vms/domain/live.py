@@ -7,18 +7,22 @@ import hashlib
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 
+from lxml import etree
+
 from kvmha.core import values, xml_text
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.vms.cdrom import desired as cdrom
 from kvmha.vms.domain import defaults as domain_defaults
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import match as domain_match
 from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain import overlays, pci
+from kvmha.vms.domain import overlays, pci, updates
 from kvmha.vms.domain.desired_disks import SEED
 
 # Buses on which QEMU plugs disks while the guest runs.
 HOT_BUSES = ("virtio", "scsi", "usb")
 ATTACH, DETACH, SET_VCPUS = "attach-device", "detach-device", "setvcpus"
+UPDATE = "update-device"
 _SCSI = "controller[@type='scsi']"
 _REMOVABLE = "self::*[@type='kvm']/vcpus/vcpu[@enabled='yes'][@hotpluggable='yes']"
 _PATH = "source/@*[name()='file' or name()='dev']"
@@ -28,7 +32,7 @@ _PATH = "source/@*[name()='file' or name()='dev']"
 class Step:
     """How ``change`` is made: a command of virsh with what follows the domain's name.
 
-    ``part`` is the device or element that changes, ``xml`` the device that comes or goes.
+    ``part`` is the device or element that changes, ``xml`` the device that comes, goes or changes.
     """
 
     change: Change
@@ -70,13 +74,18 @@ class Live:
 
 
 def live(
-    name: str, running: domain.Element, desired: domain.Element, *, on_request: bool = False
+    name: str,
+    running: domain.Element,
+    desired: domain.Element,
+    *,
+    on_request: bool = False,
+    exists: Callable[[str], bool] = bool,
 ) -> Live:
     """Return how the domain ``running`` becomes ``desired`` as far as that goes while it runs.
 
     The balloon within the memory it started with, processors within their maximum, disks on
-    buses that can be plugged, network cards with an address. Only what the spec once named is
-    unplugged. Source: virsh(1): setmem, setvcpus, attach-device, detach-device.
+    buses that can be plugged, network cards with an address, their networks, and each CD whose
+    image ``exists``. Only what the spec once named is unplugged. Source: virsh(1).
 
     ``on_request``: a person has asked for this VM with ``live=True``. That permits unplugging, and
     repeats what the domain has refused.
@@ -96,11 +105,15 @@ def live(
     _processors(after, desired, take)
     _unplug(after, desired, take, loss)
     _plug(after, desired, take)
+    for update in [*updates.media(after, desired, exists), *updates.cards(after, desired)]:
+        _update(update, take)
     for system in after.xpath("os[not(@firmware)][loader/@type='pflash']"):
         if "os@firmware" in domain_merge.owned(after):
             system.set("firmware", "efi")  # libvirt 9 replaces it with the files that it selected
-    rest = domain.diff(name, after, domain_merge.merge(after, desired))
-    return Live(tuple(steps), tuple(rest))
+    merged = domain_merge.merge(after, desired)
+    for root in (after, merged):
+        etree.strip_elements(root, cdrom.RECORD)  # only the stored XML needs it
+    return Live(tuple(steps), tuple(domain.diff(name, after, merged)))
 
 
 def record(
@@ -179,6 +192,14 @@ def _plug(after: domain.Element, desired: domain.Element, take: _Take) -> None:
             change = Change(Action.CREATE, name, None, new, Disruption.RELOAD)
             if take(Step(change, name, ATTACH, xml=_text(device))):
                 after.find("devices").append(copy.deepcopy(device))
+
+
+def _update(update: updates.Update, take: _Take) -> None:
+    change = _change(update.name, update.old, update.new)
+    if update.old == update.new or take(
+        Step(change, update.name, UPDATE, xml=_text(update.wanted))
+    ):
+        update.running.getparent().replace(update.running, update.wanted)
 
 
 def _hot_devices(

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass, replace
+import os
+from contextlib import AbstractContextManager
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, values
@@ -18,7 +19,6 @@ from kvmha.host import system_homes as homes
 from kvmha.host import system_room as room
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
-from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
 from kvmha.vms import desired_monitor
 from kvmha.vms import system_claims as claims
@@ -34,31 +34,18 @@ from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import live as domain_live
 from kvmha.vms.domain import system_guard as guard
 from kvmha.vms.domain.identity import identified
+from kvmha.vms.domain.system_contents import Minion, fill_disks, seed_texts
 from kvmha.vms.format_image import Image
-from kvmha.vms.install.system import install
+from kvmha.vms.install import system_by_hand as by_hand
+from kvmha.vms.install.desired import task_changes
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.system_lock import unless_busy
-
-
-@dataclass(frozen=True)
-class Minion:
-    """What Salt does for a VM on this node.
-
-    ``name`` is the minion's id. ``fetch`` returns the path here of an image that the pillar names,
-    ``read_text`` a text that it holds or names. ``on_progress`` takes lines, ``percents`` returns
-    what takes the percents of a task.
-    """
-
-    name: str
-    fetch: Callable[[str], str]
-    read_text: Callable[[str], str]
-    on_progress: Callable[[str], None]
-    percents: Callable[[str], images.OnProgress]
-
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import INSTALLATION
 
 _Planned = tuple[Plan, domain.Observed, tuple[domain_live.Step, ...]]
 
@@ -171,17 +158,32 @@ def apply(
     if not todo:
         return todo
     _refuse_unmounted(cluster, vm)
-    with vm_disks.alone(cluster, vm):
+    with _locked(minion, cluster, vm, todo) as task:
         vm = places.as_placed(cluster, vm)
         again, observed, steps = _plan(runner, minion, cluster, vm, live)
         again.refuse_stale(todo.digest)
         if again:
             system_vlans.require(runner, cluster, vm, minion.name)
-            advice = _write_vm(runner, minion, cluster, vm, observed)
+            advice = _write_vm(runner, minion, cluster, vm, observed, task=task)
             again = replace(again, advice=(*again.advice, *advice))
             if steps:
                 _change_running(runner, cluster, vm, steps)
     return again
+
+
+def _locked(
+    minion: Minion, cluster: ClusterSpec, vm: Vm, todo: Plan
+) -> AbstractContextManager[tasks.Task | None]:
+    """Lock ``vm``; for an unattended installation as a task, which other jobs do not wait for."""
+    if not any(change.at.key == domain_disks.INSTALL for change in todo.changes):
+        return vm_disks.alone(cluster, vm)
+    node = cluster.name_of_minion(minion.name)
+    return tasks.running(cluster.folder_of(vm), INSTALLATION, node, minion.on_progress)
+
+
+def _is_deferred(minion: Minion, vm: Vm, observed: domain.Observed) -> bool:
+    is_due = domain_disks.installs(vm, observed.disks, files=bool(observed.images))
+    return is_due and vm.name in minion.deferred and observed.xml is None
 
 
 def _change_running(
@@ -197,6 +199,12 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
     """Return the plan, what it was made from, and what is to be done to the running domain."""
     observed = _observe(runner, minion, cluster, vm)
     plan = domain.plan(cluster, vm, observed)
+    if _is_deferred(minion, vm, observed):
+        now = (change for change in plan.changes if change.address not in task_changes(vm))
+        plan = replace(plan, changes=tuple(now))
+    if vm.cdrom and observed.mounted and not Path(vm.cdrom).exists():
+        lost = f"the CD of {vm.name} is missing (hint: copy it to {vm.cdrom}, and deploy again)"
+        plan = replace(plan, advice=(*plan.advice, lost))
     if plan and observed.mounted and (text := domain.desired_xml(cluster, vm, observed)):
         old = domain.stored_root(cluster, vm, observed)
         new = guard.before_packages(domain_format.parse(text), old)
@@ -212,7 +220,7 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
         return plan, observed, ()
     desired = domain_format.parse(domain.desired_xml(cluster, vm, observed) or observed.xml)
     running = domain_format.parse(Libvirt(runner).xml(vm.name))
-    changes = domain_live.live(vm.name, running, desired, on_request=live)
+    changes = domain_live.live(vm.name, running, desired, on_request=live, exists=os.path.exists)
     if live:
         return changes.added_to(plan, vm.name), observed, changes.steps
     notes = [f"applied by a deployment, or with live=True: {c.text()}" for c in changes.changes]
@@ -248,7 +256,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
         monitor=files.read(desired_monitor.path(cluster, vm)) if vm.monitor else None,
         images={file: image for file, image in disk_images.items() if image is not None},
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
-        disks=vm_disks.observe(runner, cluster, vm, _seed_texts(minion, vm)),
+        disks=vm_disks.observe(runner, cluster, vm, seed_texts(minion, vm)),
     )
 
 
@@ -290,9 +298,15 @@ def _refuse_unmounted(cluster: ClusterSpec, vm: Vm) -> None:
 
 
 def _write_vm(
-    runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, observed: domain.Observed
+    runner: Runner,
+    minion: Minion,
+    cluster: ClusterSpec,
+    vm: Vm,
+    observed: domain.Observed,
+    *,
+    task: tasks.Task | None,
 ) -> list[str]:
-    """Write all files of ``vm``; return advice on its new hardware."""
+    """Write all files of ``vm``; return advice on its new hardware and its installation."""
     chooses = domain.chooses_hardware(cluster, vm, observed)
     offers = system_offers.gather(runner, cluster, vm, minion.name) if chooses else {}
     text = domain.desired_xml(cluster, vm, observed, offers) or observed.xml or ""
@@ -302,76 +316,18 @@ def _write_vm(
     files.make_folder(cluster.folder_of(vm))
     for path in observed.leftovers:
         files.remove(path)
-    _fill_disks(runner, minion, cluster, identified(cluster, vm, stored), observed, xml=text)
-    if text != observed.xml or observed.is_open:
+    fill_disks(
+        runner, minion, cluster, identified(cluster, vm, stored), observed, xml=text, task=task
+    )
+    if inserts := by_hand.is_due(vm, observed):
+        text = by_hand.with_installer(cluster, vm, text, minion.fetch)
+    advice = by_hand.prepare(runner, cluster, vm, observed, text)
+    if (text != observed.xml or observed.is_open) and not _is_deferred(minion, vm, observed):
         files.write(domain.xml_path(cluster, vm), text, mode=0o600)
+    if inserts:
+        vm_disks.note_install(cluster, vm, domain_disks.FINISHED)
     if desired_monitor.changes(cluster, vm, observed.monitor):
         files.write(
             desired_monitor.path(cluster, vm), desired_monitor.script(cluster, vm), mode=0o755
         )
-    return desired_hardware.guessed(cluster, vm, domain_format.parse(text), offers)
-
-
-def _fill_disks(
-    runner: Runner,
-    minion: Minion,
-    cluster: ClusterSpec,
-    vm: Vm,
-    observed: domain.Observed,
-    *,
-    xml: str,
-) -> None:
-    """Make the missing disks of ``vm``, its seed, and have its installer run, in this order."""
-    installs = domain_disks.installs(vm, observed.disks, files=bool(observed.images))
-    if installs:
-        vm_disks.note_install(cluster, vm, domain_disks.STARTED)
-    blocks = domain_disks.unwritten(vm, observed.disks)
-    used = domain_disks.block_disks(vm) if installs else blocks
-
-    def on_percent(disk: Disk) -> images.OnProgress:
-        return minion.percents(f"disk {disk.place} of {vm.name}")
-
-    with lvm.active(runner, cluster, [disk.volume for disk in used if disk.volume]):
-        for disk in domain_disks.file_disks(vm):
-            if disk.file not in observed.images:
-                path = disk_sources.path_of(cluster, vm, disk)
-                vm_disks.note_format(cluster, vm, path, disk.format)
-                images.create(
-                    runner,
-                    path,
-                    format=disk.format,
-                    size=disk.size,
-                    source=_image(minion, disk),
-                    owner=minion.name,
-                    on_progress=on_percent(disk),
-                )
-        for disk in blocks:
-            source = _image(minion, disk)
-            vm_disks.make_block(
-                runner, cluster, vm, disk, source=source, on_progress=on_percent(disk)
-            )
-        if observed.disks.lacks_seed:
-            vm_disks.write_seed(runner, cluster, vm, _seed_texts(minion, vm))
-        if installs:
-            install(
-                runner,
-                cluster,
-                vm,
-                domain_format.parse(xml),
-                fetch=minion.fetch,
-                read_text=minion.read_text,
-                on_progress=minion.on_progress,
-            )
-
-
-def _image(minion: Minion, disk: Disk) -> str:
-    """Return the path on this node of what ``disk`` is filled from, its checksum verified."""
-    path = minion.fetch(disk.source)
-    if disk.checksum:
-        images.verify(path, disk.checksum)
-    return path
-
-
-def _seed_texts(minion: Minion, vm: Vm) -> dict[str, str]:
-    texts = domain_disks.seed_texts(vm)
-    return {name: minion.read_text(source) for name, source in texts.items()}
+    return desired_hardware.guessed(cluster, vm, domain_format.parse(text), offers) + advice

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -44,7 +45,9 @@ def compare(
     desired = _desired(cluster, vm, planned=planned)
     if desired is None:
         return Live()
-    return live(vm.name, domain_format.parse(xml or libvirt.xml(vm.name)), desired)
+    return live(
+        vm.name, domain_format.parse(xml or libvirt.xml(vm.name)), desired, exists=os.path.exists
+    )
 
 
 def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dict[str, Live]:

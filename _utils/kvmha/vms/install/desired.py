@@ -6,13 +6,19 @@ from collections.abc import Mapping
 
 from kvmha.core.errors import KvmhaError
 from kvmha.disks import sources as disk_sources
+from kvmha.vms.cdrom.desired import DRIVE
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_disks import SEED, add_medium
+from kvmha.vms.domain.desired_disks import INSTALL, SEED, add_medium
 from kvmha.vms.install.format_grub import Entry
 from kvmha.vms.schema import Vm
 
 # YaST would start the new system by kexec, and the installer's domain would never end.
 _SUSE_ARGUMENTS = ("kexec_reboot=0", "textmode=1")
+
+
+def task_changes(vm: Vm) -> set[str]:
+    """Return the addresses of the changes that the unattended installation of a new VM makes."""
+    return {f"domain:{vm.name}:{INSTALL}", f"domain:{vm.name}"}
 
 
 def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> domain.Element:
@@ -29,7 +35,8 @@ def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> doma
         if disk.find("target").get("dev") not in new and not is_seed:
             disk.getparent().remove(disk)
     unwanted = "on_reboot | os/boot | os/kernel | os/initrd | os/cmdline | */*/boot"
-    for child in root.xpath(f"{unwanted} | devices/panic"):  # a panic is not the installer's end
+    # A panic is not the installer's end, and it may look for its files in the first drive only.
+    for child in root.xpath(f"{unwanted} | devices/panic | {DRIVE}"):
         child.getparent().remove(child)
     domain.add(root, "on_reboot", "destroy")
     devices = root.find("devices")

@@ -1,4 +1,4 @@
-"""Running the installer of a VM on this node, and judging how it ended."""
+"""Running the unattended installer of a VM on this node, and judging how it ended."""
 
 from __future__ import annotations
 
@@ -30,6 +30,7 @@ from kvmha.vms.guard import system as guard
 from kvmha.vms.install import desired, format_grub
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
+from kvmha.vms.tasks.system import Cancelled, Task
 
 _LINES = 8  # of the console, in an error
 _TERMINAL_CONTROL = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|[()][0-~]|[0-~])")
@@ -43,12 +44,12 @@ def install(
     *,
     fetch: Callable[[str], str],
     read_text: Callable[[str], str],
-    on_progress: Callable[[str], None],
+    task: Task,
 ) -> None:
     """Run the installer in the domain ``root`` until it ends by itself, and record that.
 
-    One that an earlier run started is waited for. Raises TimedOut after ``install.timeout``, and
-    leaves it running. Raises KvmhaError when it was ended from outside, or wrote nothing.
+    One that a killed run has left is waited for. It is powered off after ``install.timeout``, or
+    when ``task`` is cancelled. Raises KvmhaError also if it was destroyed, or wrote nothing.
     """
     libvirt, log = Libvirt(runner), Path(QEMU_LOGS, f"{vm.name}-install.log")
     with _media(runner, spec, vm, fetch, read_text) as (booted, paths):
@@ -57,30 +58,35 @@ def install(
             desired.log_console(root, str(log))
             firmware.prepare(runner, spec, vm, root)
             libvirt.create(domain.render(root))
-        on_progress(f"the installer of {vm.name} is running; its console is in {log}")
-        seconds = _wait(libvirt, vm, log)
+        task.enter(f"installing, with the console in {log}")
+        seconds = _wait(libvirt, vm, log, task)
     if failure := _failure(runner, spec, vm):
         raise KvmhaError(
             f"the installer of {vm.name} {failure}{_last_lines(vm, log)}",
             hint=f"read {log}, then repeat the command to install again",
         )
-    on_progress(f"the installer of {vm.name} ended after {seconds:.0f} s")
+    task.conclude(f"the installer ended after {seconds:.0f} s")
     vm_disks.note_install(spec, vm, domain_disks.FINISHED)
 
 
-def _wait(libvirt: Libvirt, vm: Vm, log: Path) -> float:
-    running = f"the installer of {vm.name} is still running"
+def _wait(libvirt: Libvirt, vm: Vm, log: Path, task: Task) -> float:
+    def running() -> str:
+        if not libvirt.is_active(vm.name):
+            return ""
+        task.check()
+        return "the installer is running"
+
     try:
-        return eventually(
-            lambda: running if libvirt.is_active(vm.name) else "",
-            timeout=vm.install.timeout / 1000,
-            interval=2,
-        )
+        return eventually(running, timeout=vm.install.timeout / 1000, interval=2)
+    except Cancelled:
+        libvirt.destroy(vm.name)
+        raise
     except TimedOut:
+        libvirt.destroy(vm.name)
+        limit = values.duration(vm.install.timeout)
         raise TimedOut(
-            f"{running} after {values.duration(vm.install.timeout)}{_last_lines(vm, log)}",
-            hint=f"on this node, 'virsh console {vm.name}' shows what it waits for; repeat the "
-            "command to wait again",
+            f"the installer of {vm.name} was powered off after {limit}{_last_lines(vm, log)}",
+            hint=f"read {log}; complete the answers or raise install.timeout, and deploy again",
         ) from None
 
 
@@ -144,7 +150,7 @@ def _media(
         for key in ("iso", "kernel", "initrd"):
             if source := getattr(installer, key):
                 paths[key] = str(folder / f"install.{key}")
-                _copy(fetch(source), paths[key])
+                copy_medium(fetch(source), paths[key])
         if installer.checksum:
             images.verify(paths["iso"], installer.checksum)  # the source may be another's file
         if installer.iso and (installer.cmdline or installer.answers):
@@ -181,11 +187,15 @@ def _reading(iso: str, inside: str, target: str) -> list[str]:
     return ["xorriso", *options, "-indev", f"stdio:{iso}", *copy]
 
 
-def _copy(source: str, path: str) -> None:
-    try:
-        room.require([(path, Path(source).stat().st_size)], "the installer")
-        files.copy(source, path, mode=0o644)
-    except FileNotFoundError:
-        raise KvmhaError(
-            f"{source} does not exist on this node", hint="check the paths in vms[].install"
-        ) from None
+def copy_medium(source: str, path: str) -> None:
+    """Copy a file of the installer to ``path``, where QEMU may read it."""
+    require_medium(source)
+    room.require([(path, Path(source).stat().st_size)], "the installer")
+    files.copy(source, path, mode=0o644)
+
+
+def require_medium(path: str) -> None:
+    """Raise KvmhaError unless this file of the installer exists."""
+    if not Path(path).exists():
+        hint = "check the paths in vms[].install"
+        raise KvmhaError(f"{path} does not exist on this node", hint=hint)

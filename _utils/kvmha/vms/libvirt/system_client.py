@@ -44,6 +44,7 @@ _STATE_AND_CPU = 1 | 2
 _NO_WAIT = 1 << 29
 _LIVE = 1
 _INACTIVE = {"domain": 2, "network": 1, "pool": 1}
+_FORCE = 4  # VIR_DOMAIN_DEVICE_MODIFY_FORCE
 _ELEMENT = 2  # VIR_DOMAIN_METADATA_ELEMENT
 _CONVERT, _ARGV = "domxml-to-native", "qemu-argv"
 _STDIN, _MARK = "/dev/stdin", "==next=="
@@ -268,19 +269,21 @@ class Libvirt:
     def change(self, name: str, verb: str, *arguments: str, xml: str = "") -> None:
         """Change the running domain ``name``; what is configured is not touched.
 
-        ``verb`` is that of virsh: setmem (KiB), setvcpus, attach-device, detach-device, or
-        metadata, whose ``xml`` is that of our namespace.
+        ``verb`` is that of virsh: setmem (KiB), setvcpus, attach-device, detach-device,
+        update-device (by force), or metadata, whose ``xml`` is that of our namespace.
         """
         calls: dict[str, Callable[[Any], object]] = {
             "setmem": lambda it: it.setMemoryFlags(int(arguments[0]), _LIVE),
             "setvcpus": lambda it: it.setVcpusFlags(int(arguments[0]), _LIVE),
             "attach-device": lambda it: it.attachDeviceFlags(xml, _LIVE),
             "detach-device": lambda it: it.detachDeviceFlags(xml, _LIVE),
+            "update-device": lambda it: it.updateDeviceFlags(xml, _LIVE | _FORCE),
             "metadata": lambda it: it.setMetadata(_ELEMENT, xml, "kvmha", NAMESPACE, _LIVE),
         }
         if verb == "metadata":
             arguments = ("--uri", NAMESPACE, "--key", "kvmha", "--set", xml)
-        command = (verb, name, *(arguments or [_STDIN]), "--live")
+        force = ["--force"] if verb == "update-device" else []
+        command = (verb, name, *(arguments or [_STDIN]), "--live", *force)
         self._ask(command, _on("domain", name, calls[verb]), str, None if arguments else xml)
 
     def _act(self, kind: str, name: str, verb: str, call: Callable[[Any], object]) -> None:

@@ -102,7 +102,8 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
         if not (place := base if base in current else next(moved, "")):
             raise Refused(f"the snapshot {name} is damaged: {vm} no longer has {base}")
         below.append((disk, current.pop(place)))
-    for medium in root.xpath("devices/disk[readonly or @device='cdrom'][source/@file]"):
+    required = "source[@file][not(@startupPolicy='optional')]"
+    for medium in root.xpath(f"devices/disk[readonly or @device='cdrom'][{required}]"):
         if not Path(overlays.file_of(medium)).exists():  # such as a seed that has left the pillar
             medium.getparent().remove(medium)
     needs = [(layer.path, _NEW_OVERLAY) for _, layer in below]

@@ -6,6 +6,8 @@
   <vcpu>2</vcpu>
   <os>
     <type arch="x86_64" machine="q35">hvm</type>
+    <boot dev="hd"/>
+    <boot dev="cdrom"/>
   </os>
   <features>
     <acpi/>
@@ -62,6 +64,12 @@
       <address type="pci" domain="0x0000" bus="0x00" slot="0x01" function="0x0"/>
     </video>
     <panic model="isa"/>
+    <disk type="file" device="cdrom">
+      <driver name="qemu" type="raw"/>
+      <target dev="sde" bus="sata"/>
+      <readonly/>
+      <alias name="ua-cdrom"/>
+    </disk>
     <controller type="usb" index="0" model="qemu-xhci">
       <address type="pci" domain="0x0000" bus="0x03" slot="0x00" function="0x0"/>
     </controller>
@@ -119,7 +127,7 @@
     <suspend-to-disk enabled="no"/>
   </pm>
   <metadata>
-    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="linux" type="kvm" cpu="Westmere" machine="q35" panic="isa"/>
-    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[vdb] interface[52:54:00:91:e1:36] interface[52:54:00:84:37:06] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video panic @type name memory currentMemory vcpu os.type@arch os.type@machine os.type features.acpi features.apic clock@offset on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[vdb]@type disk[vdb]@device disk[vdb].driver@name disk[vdb].driver@type disk[vdb].driver@cache disk[vdb].driver@discard disk[vdb].source@file disk[vdb].target@dev disk[vdb].target@bus interface[52:54:00:91:e1:36]@type interface[52:54:00:91:e1:36].mac@address interface[52:54:00:91:e1:36].source@bridge interface[52:54:00:91:e1:36].model@type interface[52:54:00:84:37:06]@type interface[52:54:00:84:37:06].mac@address interface[52:54:00:84:37:06].source@bridge interface[52:54:00:84:37:06].model@type serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type panic@model cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine metadata.hardware@panic</kvmha:owned>
+    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="linux" type="kvm" cpu="Westmere" machine="q35" panic="isa" cdrom="yes"/>
+    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[vdb] interface[52:54:00:91:e1:36] interface[52:54:00:84:37:06] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video panic disk[sde] @type name memory currentMemory vcpu os.type@arch os.type@machine os.type os.boot@dev os.boot[2]@dev features.acpi features.apic clock@offset on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[vdb]@type disk[vdb]@device disk[vdb].driver@name disk[vdb].driver@type disk[vdb].driver@cache disk[vdb].driver@discard disk[vdb].source@file disk[vdb].target@dev disk[vdb].target@bus interface[52:54:00:91:e1:36]@type interface[52:54:00:91:e1:36].mac@address interface[52:54:00:91:e1:36].source@bridge interface[52:54:00:91:e1:36].model@type interface[52:54:00:84:37:06]@type interface[52:54:00:84:37:06].mac@address interface[52:54:00:84:37:06].source@bridge interface[52:54:00:84:37:06].model@type serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type panic@model disk[sde]@type disk[sde]@device disk[sde].driver@name disk[sde].driver@type disk[sde].target@dev disk[sde].target@bus disk[sde].readonly disk[sde].alias@name cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine metadata.hardware@panic metadata.hardware@cdrom</kvmha:owned>
   </metadata>
 </domain>

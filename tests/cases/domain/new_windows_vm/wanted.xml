@@ -11,6 +11,8 @@
       <feature enabled="yes" name="secure-boot"/>
     </firmware>
     <loader secure="yes"/>
+    <boot dev="hd"/>
+    <boot dev="cdrom"/>
     <nvram>/srv/vmstore/win1/win1_VARS.fd</nvram>
   </os>
   <features>
@@ -78,6 +80,12 @@
       <backend type="emulator" version="2.0" persistent_state="yes"/>
     </tpm>
     <input type="tablet" bus="usb"/>
+    <disk type="file" device="cdrom">
+      <driver name="qemu" type="raw"/>
+      <target dev="sde" bus="sata"/>
+      <readonly/>
+      <alias name="ua-cdrom"/>
+    </disk>
     <controller type="usb" index="0" model="qemu-xhci">
       <address type="pci" domain="0x0000" bus="0x01" slot="0x00" function="0x0"/>
     </controller>
@@ -128,7 +136,7 @@
   </pm>
   <genid>43dc0cf8-809b-4adb-9bea-a9abb5f3d90e</genid>
   <metadata>
-    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="windows" type="kvm" cpu="Skylake-Server-noTSX-IBRS" machine="pc-q35-7.2" panic="isa" version="2"/>
-    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[sdf] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video panic tpm input[tablet.usb] @type name memory currentMemory vcpu os@firmware os.type@arch os.type@machine os.type os.firmware.feature[enrolled-keys]@enabled os.firmware.feature[enrolled-keys]@name os.firmware.feature[secure-boot]@enabled os.firmware.feature[secure-boot]@name os.loader@secure features.acpi features.apic features.smm@state features.hyperv.relaxed@state features.hyperv.vapic@state features.hyperv.spinlocks@state features.hyperv.spinlocks@retries features.hyperv.vpindex@state features.hyperv.runtime@state features.hyperv.synic@state features.hyperv.stimer@state features.hyperv.frequencies@state features.hyperv.tlbflush@state features.hyperv.ipi@state clock@offset clock.timer[rtc]@name clock.timer[rtc]@tickpolicy clock.timer[pit]@name clock.timer[pit]@tickpolicy clock.timer[hpet]@name clock.timer[hpet]@present clock.timer[hypervclock]@name clock.timer[hypervclock]@present on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[sdf]@type disk[sdf]@device disk[sdf].driver@name disk[sdf].driver@type disk[sdf].source@file disk[sdf].source@startupPolicy disk[sdf].target@dev disk[sdf].target@bus disk[sdf].readonly serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type panic@model tpm@model tpm.backend@type tpm.backend@version input[tablet.usb]@type input[tablet.usb]@bus cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model cpu.topology@sockets cpu.topology@cores cpu.topology@threads pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled genid metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine metadata.hardware@panic metadata.hardware@version</kvmha:owned>
+    <created:hardware xmlns:created="urn:kvmha:hardware:1" os="windows" type="kvm" cpu="Skylake-Server-noTSX-IBRS" machine="pc-q35-7.2" panic="isa" version="2" cdrom="yes"/>
+    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[sdf] serial memballoon channel[org.qemu.guest_agent.0] rng graphics[vnc] video panic tpm input[tablet.usb] disk[sde] @type name memory currentMemory vcpu os@firmware os.type@arch os.type@machine os.type os.firmware.feature[enrolled-keys]@enabled os.firmware.feature[enrolled-keys]@name os.firmware.feature[secure-boot]@enabled os.firmware.feature[secure-boot]@name os.loader@secure os.boot@dev os.boot[2]@dev features.acpi features.apic features.smm@state features.hyperv.relaxed@state features.hyperv.vapic@state features.hyperv.spinlocks@state features.hyperv.spinlocks@retries features.hyperv.vpindex@state features.hyperv.runtime@state features.hyperv.synic@state features.hyperv.stimer@state features.hyperv.frequencies@state features.hyperv.tlbflush@state features.hyperv.ipi@state clock@offset clock.timer[rtc]@name clock.timer[rtc]@tickpolicy clock.timer[pit]@name clock.timer[pit]@tickpolicy clock.timer[hpet]@name clock.timer[hpet]@present clock.timer[hypervclock]@name clock.timer[hypervclock]@present on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@discard disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[sdf]@type disk[sdf]@device disk[sdf].driver@name disk[sdf].driver@type disk[sdf].source@file disk[sdf].source@startupPolicy disk[sdf].target@dev disk[sdf].target@bus disk[sdf].readonly serial@type serial.log@file serial.log@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name rng@model rng.backend@model rng.backend graphics[vnc]@type graphics[vnc].listen@type video.model@type panic@model tpm@model tpm.backend@type tpm.backend@version input[tablet.usb]@type input[tablet.usb]@bus disk[sde]@type disk[sde]@device disk[sde].driver@name disk[sde].driver@type disk[sde].target@dev disk[sde].target@bus disk[sde].readonly disk[sde].alias@name cpu@mode cpu@match cpu@check cpu.model@fallback cpu.model cpu.topology@sockets cpu.topology@cores cpu.topology@threads pm.suspend-to-mem@enabled pm.suspend-to-disk@enabled genid metadata.hardware@os metadata.hardware@type metadata.hardware@cpu metadata.hardware@machine metadata.hardware@panic metadata.hardware@version metadata.hardware@cdrom</kvmha:owned>
   </metadata>
 </domain>

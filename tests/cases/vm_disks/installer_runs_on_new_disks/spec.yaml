@@ -8,4 +8,4 @@ vms:
   - name: app1
     memory: 2GiB
     disks: [{file: disk0.raw, size: 60GiB}]
-    install: {iso: /srv/iso/server.iso, timeout: 90min}
+    install: {iso: /srv/iso/server.iso, cmdline: auto, timeout: 90min}

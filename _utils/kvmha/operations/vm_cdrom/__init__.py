@@ -1,0 +1,1 @@
+"""Changing the CD of a VM, and booting from it."""

@@ -1,0 +1,84 @@
+"""The job of ``salt-run kvmha.cdrom``."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from kvmha.calls.system_node_calls import vm_named
+from kvmha.core.allowance import AllowanceLike
+from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.plan import Plan
+from kvmha.jobs.system_focus import Focus
+from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.system_runner import Step, Work, preview, run
+from kvmha.migration.system_master_starts import failing_restarts
+from kvmha.observing.facts.aspects import BASIC
+from kvmha.operations.vm_cdrom import system_node
+from kvmha.operations.vm_snapshot.system_master import node_with_files
+from kvmha.salt_adapter.system_salt_master import Master
+
+
+def apply(
+    master: Master,
+    vm: str,
+    *,
+    iso: str = "",
+    eject: bool = False,
+    boot: bool = False,
+    force: bool = False,
+    confirm: str = "",
+    allow: AllowanceLike = "",
+    test: bool = False,
+) -> dict[str, Any]:
+    """Change the CD of ``vm``, or boot from it; return what was done, as a plan."""
+    if eject and (iso or boot):
+        other = "iso" if iso else "boot"
+        raise KvmhaError(f"eject and {other} exclude each other", hint="leave out one of them")
+    if force and not boot:
+        raise KvmhaError("force needs boot=True", hint="a locked tray opens without force")
+    vm_named(master.cluster(None)[1], vm)
+    medium = iso if iso or eject else None
+    return run(
+        master,
+        f"the CD of {vm}",
+        partial(_work, vm=vm, iso=medium, boot=boot, force=force),
+        confirm=confirm,
+        allow=allow,
+        test=test or not (iso or eject or boot),
+        needs=BASIC,
+        focus=Focus((vm,)).asking(system_node.plan, vm, medium),
+    )
+
+
+def _work(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Work:
+    node = node_with_files(job, vm)
+    todo = job.ask(node, system_node.plan, vm, iso)
+
+    def change() -> Plan:
+        job.ask(node, system_node.change, vm, iso or "")
+        return Plan(todo.changes, notes=() if boot else todo.notes)
+
+    steps = [Step(todo, change)] if todo else []
+    if boot:
+        steps.append(_boot(job, node, vm, iso, force))
+    if not steps:
+        return Work(notes=todo.notes)
+    stopping = preview(steps).interrupted
+    return Work(steps, confirm=",".join(stopping), effect=f"restarts {', '.join(stopping)}")
+
+
+def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> Step:
+    todo = job.ask(node, system_node.plan_boot, vm, iso, force)
+    if {*todo.interrupted} - {vm}:
+        job.look(job.needs)  # the first look has not waited for their hosts
+    if todo.interrupted:
+        refuse(texts(failing_restarts(job, todo, todo.interrupted)))
+
+    def act() -> Plan:
+        job.announce(todo)
+        done = job.ask(node, system_node.boot, vm, force, todo.digest)
+        job.find_power_cuts(job.hosts(todo.interrupted) or [node])
+        return done
+
+    return Step(todo, act)

@@ -1,0 +1,132 @@
+"""The CD of a VM, on the node that runs it; that of a stopped VM on any node."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha.calls.system_node_calls import NodeContext, acts, looks
+from kvmha.core import files
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
+from kvmha.jobs import system_vm_power as power
+from kvmha.operations.vm_restart import system_node as restarts
+from kvmha.storage import system_answers as answers
+from kvmha.vms import system_claims as claims
+from kvmha.vms.cdrom import desired as cdrom
+from kvmha.vms.cdrom import system_boot as cd_boot
+from kvmha.vms.cdrom import system_library as library
+from kvmha.vms.domain import overlays, system_live
+from kvmha.vms.domain.format import Element
+from kvmha.vms.domain.live import UPDATE, Step, live
+from kvmha.vms.install.system_by_hand import copy_path
+from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.vms.snapshots.system_guest import Guest
+from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.vms.system_lock import refuse_busy, vm_lock
+
+_SPARE_SECONDS = 600  # for a start that has to wait for other work of the cluster
+
+
+@looks
+def plan(here: NodeContext, vm: str, iso: str | None) -> Plan:
+    """Return the change of the medium to ``iso``. An empty name ejects, and None keeps it."""
+    machine = _machine(here, vm)
+    root = _wanted(machine, iso)
+    old, new = (cdrom.medium_in(cdrom.drive_of(it)) for it in (machine.stored(), root))
+    running = None if iso is None else machine.running()
+    changes = [step.change for step in _steps(vm, running, root)]
+    if old != new:
+        cost = Disruption.RELOAD if changes else Disruption.NONE
+        changes = [Change.between(f"vm:{vm}:cdrom", old or None, new or None, cost)]
+    if not changes:
+        lost = ", but that file is missing" if new and not Path(new).exists() else ""
+        return Plan(notes=(f"{vm} has {new or 'no CD'} in its drive{lost}",))
+    todo = Plan(tuple(changes), impact=refuse_busy(str(machine.folder)))
+    if running is not None and cdrom.drive_of(running) is None:
+        return todo.noted(f"{vm} gets its drive at its next start: {restart_command(vm)}")
+    return todo
+
+
+@acts
+def change(here: NodeContext, vm: str, iso: str) -> None:
+    """Change the medium: first in the XML, from which the VM starts after a failover."""
+    machine = _machine(here, vm)
+    with vm_lock(str(machine.folder), f"a change of its CD on {here.node}"):
+        machine.store(root := _wanted(machine, iso))
+        if steps := _steps(vm, machine.running(), root):
+            refused = system_live.carry_out(Libvirt(here.runner, here.uri), vm, root, steps)
+            for reason in refused.values():
+                raise KvmhaError(f"the CD of {vm} changes only at its next start: {reason}")
+        copy = copy_path(here.cluster, machine.vm)
+        if machine.vm.install.is_by_hand and copy not in (machine.vm.cdrom, machine.vm.install.iso):
+            files.remove(copy)
+
+
+@looks
+def plan_boot(here: NodeContext, vm: str, iso: str | None, force: bool) -> Plan:
+    """Return the restart or start of ``vm`` from ``iso``; with None, from the CD that it has."""
+    machine = _machine(here, vm)
+    root = _wanted(machine, iso)
+    if not Path(path := cdrom.medium_in(cdrom.drive_of(root))).is_file():
+        text = f"there is no file {path}" if path else f"{vm} has no CD in its drive"
+        raise Refused(text, hint="name an image with iso=")
+    if not cd_boot.is_possible(root):
+        hint = "remove domain.os.kernel and domain.on_reboot, and deploy"
+        raise Refused(f"the settings of {vm} keep it from booting a CD", hint=hint)
+    if machine.vm.stopped:
+        hint = "remove stopped: true, and repeat the command"
+        raise Refused(f"the pillar keeps {vm} stopped", hint=hint)
+    if machine.running() is None:
+        todo = power.plan_start(here, (vm,))
+    else:
+        todo = restarts.plan_restart(here, vm, "", force)
+    once = Change(Action.RUN, f"vm:{vm}:boot", None, f"once from {path}")
+    return replace(todo, changes=(*todo.changes, once))
+
+
+@acts
+def boot(here: NodeContext, vm: str, force: bool, expect: str) -> Plan:
+    """Boot ``vm`` from its CD, if that plan still has the digest ``expect``."""
+    machine, todo = _machine(here, vm), plan_boot(here, vm, None, force)
+    todo.refuse_stale(expect)
+    seconds = restarts.longest(here.cluster, todo) + _SPARE_SECONDS
+    cd_boot.suspend_checks(here.runner, machine.vm)
+    cd_boot.request(here.cluster, machine.vm, machine.stored(), seconds)
+    try:
+        if machine.running() is None:
+            done = power.start(here, (vm,), todo)
+        else:
+            done = restarts.restart(here, vm, "", force, None)
+    finally:
+        is_ignored = cd_boot.withdraw(here.cluster, machine.vm)
+    if is_ignored:
+        hint = "salt-run kvmha.deploy updates the resource agents"
+        raise KvmhaError(f"{vm} has started, but not from its CD", hint=hint)
+    return replace(done, changes=todo.changes).noted(*cd_boot.advice(machine.vm))
+
+
+def _machine(here: NodeContext, name: str) -> Machine:
+    vm = here.vm(name)
+    if filesystem := here.cluster.filesystem_of(vm):
+        answers.before_reading(here.cluster, filesystem)
+    return Machine(here.runner, here.cluster, vm, Guest(here.runner, here.uri, name))
+
+
+def _wanted(machine: Machine, iso: str | None) -> Element:
+    """Return the stored XML with ``iso``; raise Refused if that is not for this VM."""
+    root, cluster, vm = machine.stored(), machine.cluster, machine.vm
+    if cdrom.drive_of(root) is None:
+        hint = "set its cdrom in the pillar, deploy, and restart it; the drive then stays"
+        raise Refused(f"{vm.name} has no CD drive from kvmha", hint=hint)
+    if iso is not None:
+        cdrom.override(root, iso and library.find(cluster, vm, iso))
+        claims.refuse_taken(cluster, vm, root, machine.stored())
+    return root
+
+
+def _steps(vm: str, running: Element | None, root: Element) -> list[Step]:
+    """Return the change of this drive, without the others that wait for a deployment."""
+    part = f"disk[{overlays.target_of(cdrom.drive_of(root))}]"
+    steps = () if running is None else live(vm, running, root, on_request=True).steps
+    return [step for step in steps if (step.verb, step.part) == (UPDATE, part)]

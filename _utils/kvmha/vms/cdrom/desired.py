@@ -1,0 +1,119 @@
+"""The CD drive in a domain XML. Of pillar and command, the later one decides its medium.
+
+A command records the pillar's medium in the metadata. While the pillar names that one, it has not
+been edited, and a deployment keeps the command's.
+"""
+
+from __future__ import annotations
+
+import copy
+
+from lxml import etree
+
+from kvmha.core.xml_text import select
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired_hardware import is_foreign
+from kvmha.vms.domain.format import Element
+from kvmha.vms.domain.hardware import I440FX, family_of, recorded
+from kvmha.vms.schema import Vm
+
+ALIAS = "ua-cdrom"  # also QEMU's name for the drive, which agents/vm/cdrom.sh uses
+DRIVE = f"devices/disk[alias/@name='{ALIAS}']"
+_NAMESPACE = "urn:kvmha:cdrom:1"
+RECORD = f"{{{_NAMESPACE}}}cdrom"
+# libvirt boots only the CD with the lowest name, and other media begin at sdf.
+_SATA = [f"sd{letter}" for letter in "edcbafghijklmnopqrstuvwxyz"] + ["sdzz"]
+_IDE = ["hdd", "hdc"]
+
+
+def drive_of(root: Element | None) -> Element | None:
+    """Return the drive of a domain, or None."""
+    return None if root is None else next(iter(select(root, DRIVE)), None)
+
+
+def medium_in(drive: Element | None) -> str:
+    """Return the file in a drive, or nothing."""
+    return "" if drive is None else str(select(drive, "string(source/@file)"))
+
+
+def add_drive(root: Element, vm: Vm, stored: Element | None) -> None:
+    """Give ``root`` an empty drive, if the VM has or needs one. It boots after the disk."""
+    had, hardware = drive_of(stored), recorded(root)
+    is_needed = vm.cdrom or (stored is None and vm.install.is_by_hand)
+    is_kept = had is not None or (hardware and hardware.cdrom)
+    if drive_of(root) is not None or not (is_needed or is_kept):
+        return
+    target = _target(root, stored)
+    drive = domain.add(root.find("devices"), "disk", type="file", device="cdrom")
+    domain.add(drive, "driver", name="qemu", type="raw")
+    domain.add(drive, "target", dev=target, bus="ide" if target in _IDE else "sata")
+    domain.add(drive, "readonly")  # so it takes no lease, and is in no snapshot or backup
+    domain.add(drive, "alias", name=ALIAS)
+    if not select(root, "os/boot | devices/*/boot") and not _has_foreign_order(stored):
+        for system in root.iterfind("os"):
+            domain.add(system, "boot", dev="hd")
+            domain.add(system, "boot", dev="cdrom")
+
+
+def emptied(stored: Element) -> Element:
+    """Return ``stored`` for a merge, which must leave the medium to ``load``."""
+    if not medium_in(drive_of(stored)) and _replaced(stored) is None:
+        return stored
+    root = copy.deepcopy(stored)
+    etree.strip_elements(root, RECORD)
+    for drive in select(root, DRIVE):
+        _put(drive, "")
+    return root
+
+
+def load(root: Element, vm: Vm, stored: Element | None) -> None:
+    """Insert the pillar's medium, or else the one that has replaced it in ``stored``."""
+    if (drive := drive_of(root)) is None:
+        return
+    if vm.cdrom:
+        _put(drive, vm.cdrom)
+    if stored is not None and _replaced(stored) == medium_in(drive):
+        override(root, medium_in(drive_of(stored)))
+
+
+def override(root: Element, path: str) -> None:
+    """Insert ``path``, or eject without one, until the pillar's ``cdrom`` changes."""
+    drive, of_pillar = drive_of(root), _replaced(root)
+    if of_pillar is None:
+        of_pillar = medium_in(drive)
+    _put(drive, path)
+    etree.strip_elements(root, RECORD)
+    if path != of_pillar:
+        metadata, *_ = root.findall("metadata") or [domain.add(root, "metadata")]
+        etree.SubElement(metadata, RECORD, replaces=of_pillar, nsmap={"cdrom": _NAMESPACE})
+
+
+def _replaced(root: Element) -> str | None:
+    record = root.find(f"metadata/{RECORD}")
+    return None if record is None else str(record.get("replaces", ""))
+
+
+def _put(drive: Element, path: str) -> None:
+    etree.strip_elements(drive, "source")
+    if path:  # libvirt starts and migrates the VM with an empty drive if the file is gone
+        domain.add(drive, "source", file=path, startupPolicy="optional")
+
+
+def _target(root: Element, stored: Element | None) -> str:
+    """Return the drive's present name if that still fits, or else a free one."""
+    targets = "devices/disk/target/@dev"
+    own = [] if stored is None else select(stored, f"{DRIVE}/target/@dev")
+    others = set() if stored is None else {*select(stored, targets)} - {*own}
+    used = others.union(select(root, targets))
+    names = [*_IDE, *_SATA] if family_of(root) == I440FX else _SATA
+    return min((name for name in names if name not in used), key=lambda name: name not in own)
+
+
+def _has_foreign_order(stored: Element | None) -> bool:
+    if stored is None:
+        return False
+    devices = domain.devices_by_name(stored) if select(stored, "devices/*/boot") else {}
+    ordered = (name for name, device in devices.items() if device.find("boot") is not None)
+    return any(is_foreign(stored, ".", f"{name}.boot") for name in ordered) or is_foreign(
+        stored, "os/boot", "os.boot"
+    )

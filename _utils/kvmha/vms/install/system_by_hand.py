@@ -1,0 +1,57 @@
+"""Preparing a new VM for an installation by hand, which runs under the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from kvmha.core.errors import Refused
+from kvmha.core.runner import Runner
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms import system_images as images
+from kvmha.vms.cdrom import desired as cdrom
+from kvmha.vms.cdrom import system_boot as cd_boot
+from kvmha.vms.cdrom.places import is_within, mounts
+from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired import Observed
+from kvmha.vms.domain.desired_disks import installs
+from kvmha.vms.install.system import copy_medium, require_medium
+from kvmha.vms.schema import Vm
+from kvmha.vms.system_suspension import LONGEST_SECONDS
+
+
+def copy_path(spec: ClusterSpec, vm: Vm) -> str:
+    """Return the VM's own copy of an ``install.iso`` that other hosts could not read."""
+    return f"{spec.folder_of(vm)}/install.iso"
+
+
+def is_due(vm: Vm, observed: Observed) -> bool:
+    """Return True if ``install.iso`` has yet to be inserted."""
+    return vm.install.is_by_hand and installs(vm, observed.disks, files=bool(observed.images))
+
+
+def with_installer(spec: ClusterSpec, vm: Vm, xml: str, fetch: Callable[[str], str]) -> str:
+    """Return the domain ``xml`` with ``install.iso`` in its drive."""
+    root, path = domain.parse(xml), vm.install.iso
+    if cdrom.drive_of(root) is None:
+        raise Refused(f"{vm.name} has no CD drive", hint="set cdrom instead of install.iso")
+    if is_within(path, mounts(spec, vm)):
+        require_medium(path)
+    else:
+        path = copy_path(spec, vm)
+        copy_medium(fetch(vm.install.iso), path)
+    if vm.install.checksum:
+        images.verify(path, vm.install.checksum)
+    cdrom.override(root, path)
+    return domain.render(root)
+
+
+def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, observed: Observed, xml: str) -> list[str]:
+    """Let a VM with a CD and no system reach its installer; return advice for it."""
+    has_system = vm.install.is_unattended or any(it.source or it.existing for it in vm.disks[:1])
+    if not is_due(vm, observed) and (has_system or not vm.cdrom or observed.xml is not None):
+        return []
+    is_blank = is_due(vm, observed) or not observed.images  # else its boot order decides
+    if is_blank and cd_boot.is_possible(root := domain.parse(xml)):
+        cd_boot.request(spec, vm, root, LONGEST_SECONDS)
+    cd_boot.suspend_checks(runner, vm)
+    return cd_boot.advice(vm)

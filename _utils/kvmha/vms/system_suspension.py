@@ -1,0 +1,29 @@
+"""The node attribute that suspends a VM's checks. All members get it, so it outlasts a failover."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from kvmha.agents.state import UNCHECKED
+from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.cib import document, history
+
+LONGEST_SECONDS = 24 * 3600
+
+
+def record(runner: Runner, vms: Sequence[str], end: int | None) -> None:
+    """Suspend the checks until ``end``, or resume them; wait until the agents can see it."""
+    root = document.parse(pacemaker.require_cib(runner))
+    verb = f"--update={end}" if end else "--delete"
+    for host in root.xpath("status/node_state[@join='member']/@uname"):
+        for vm in vms:
+            runner.run(["attrd_updater", f"--name={UNCHECKED}vm-{vm}", f"--node={host}", verb])
+
+    def missing() -> str:
+        ends = history.suspended_checks(document.parse(pacemaker.require_cib(runner)), 0)
+        late = (vm for vm in vms if ends.get(f"vm-{vm}") != end)
+        return "; ".join(f"Pacemaker has not recorded the change for {vm}" for vm in late)
+
+    eventually(missing, timeout=60, interval=0.2)

@@ -1,0 +1,1 @@
+vms[0].cdrom: /srv/vmstore/iso/leap.iso

@@ -1,0 +1,106 @@
+"""The master's side of kvmha.cdrom and of installations; tests/contract has that of the nodes."""
+
+from __future__ import annotations
+
+from unittest.mock import patch
+
+import pytest
+
+from kvmha.calls.system_node_calls import Minion, NodeContext
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.runner import Runner
+from kvmha.deployment import system_installations, system_waiting
+from kvmha.operations.vm_cdrom import system_node
+from kvmha.pillar.document import PLANNED
+from kvmha.vms.cdrom import system_boot
+from kvmha.vms.domain.desired import complete
+from kvmha.vms.install.desired import task_changes
+from kvmha.vms.snapshots.system_machine import Machine
+from tests.simulated import real_modules
+from tests.simulated.simulated_vms import NodeWithVms
+
+DISK, XML = "/srv/vmstore/app1/disk0.raw", "/srv/vmstore/app1/app1.xml"
+APP = {"name": "app1", "type": "qemu", "memory": "32MiB", "heartbeat": "serial"}
+APP |= {"disks": [{"file": "disk0.raw", "size": "1MiB"}]}
+APP |= {"install": {"iso": "/srv/a.iso", "cmdline": "auto"}}
+
+
+@pytest.fixture
+def failures(monkeypatch):
+    """Let the nodes install app1; return the errors that its installer has yet to meet."""
+    errors, usual = [], NodeWithVms.libvirt_domain__plan
+
+    def plan(node, vm, **_):
+        if vm != "app1" or XML in node.cluster.files:
+            return usual(node, vm)
+        due = [] if DISK in node.cluster.files else [f"file:{DISK}"]
+        if vm not in node.pillar.get(PLANNED, {}).get("deferred", ()):
+            due += sorted(task_changes(node.spec.vms[-1]))
+        return Plan(tuple(Change(Action.CREATE, it, None, "new") for it in due)).to_dict()
+
+    def install(node, vm, allow):
+        def apply(*_):
+            if errors:
+                raise errors.pop()
+            done = plan(node, vm)
+            node.cluster.files.append(XML)
+            return done
+
+        grains, salt = real_modules._GRAINS, {"libvirt_domain.apply": apply}
+        minion = Minion(pillar=node.pillar, grains=grains, salt=salt)
+        with real_modules.shared_storage(node):
+            here = NodeContext(Runner(), node.spec, node.host.name, minion=minion)
+            return system_installations.install(here, vm, allow)
+
+    def awaits(_spec, vm):
+        read = system_waiting.files.read
+        return vm.name == "app1" and read(DISK) is not None and read(XML) is None
+
+    monkeypatch.setattr(NodeWithVms, "libvirt_domain__plan", plan)
+    monkeypatch.setattr(NodeWithVms, "deployment__install", install, raising=False)
+    monkeypatch.setattr(system_waiting, "awaits_installer", awaits)
+    return errors
+
+
+def test_an_installation_comes_last_without_the_lock_and_is_repeated(site_with, failures):
+    site = site_with({})
+    site.edit({"vms[2]": APP})
+    failures.append(KvmhaError("no such repository"))
+    assert "no such repository" in str(site.type("deploy").problems)
+    outcome = site.type("deploy")
+    assert outcome.status == 0, outcome.problems
+    assert any("app1" in host.domains for host in site.cluster.hosts.values())
+
+
+def test_a_boot_from_the_cd_needs_a_confirmation_only_for_a_running_vm(site_with, monkeypatch):
+    site, requests = site_with({}), []
+
+    def stored(machine):
+        system_node.cdrom.override(
+            root := complete(machine.cluster, machine.vm, None, {}), __file__
+        )
+        return root
+
+    def running(machine):
+        runs = any(machine.vm.name in host.domains for host in site.cluster.hosts.values())
+        return stored(machine) if runs else None
+
+    def says(command, status=0):
+        with patch.multiple(Machine, stored=stored, running=running):
+            outcome = site.type(command)
+        assert outcome.status == status, outcome.problems
+        return f"{outcome.answer} {outcome.problems}"
+
+    monkeypatch.setattr(system_node.answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(system_boot, "request", lambda _, vm, *__: requests.append(vm.name))
+    monkeypatch.setattr(system_boot, "withdraw", lambda *_: False)
+    assert "in its drive" in says("cdrom db1")
+    assert "exclude each other" in says("cdrom db1 eject=True boot=True", 1)
+    assert "once from" in says("cdrom db1 boot=True test=True")
+    assert "confirm=db1" in says("cdrom db1 boot=True", 1)
+    assert not requests
+    assert "kvmha.console db1" in says("cdrom db1 boot=True confirm=db1")
+    says("stop_vm db1 confirm=db1")
+    assert "start on" in says("cdrom db1 boot=True")
+    assert requests == ["db1", "db1"]
