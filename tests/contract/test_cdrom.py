@@ -14,12 +14,13 @@ from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.operations.vm_cdrom import system_node as command
+from kvmha.operations.vm_snapshot import system_node as snapshot
 from kvmha.pillar import load
 from kvmha.resources.agents.system import install
 from kvmha.storage import system_answers
 from kvmha.vms import system_lock as lock
 from kvmha.vms import system_suspension as suspension
-from kvmha.vms.cdrom import system_boot as cd_boot
+from kvmha.vms.cdrom import system_boot as cdrom_boot
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system as vm_files
 from kvmha.vms.domain import system_live, system_offers, system_vlans
@@ -82,7 +83,7 @@ class Host:
 
     def request(self, seconds: int) -> None:
         root = domain.parse((self.folder / "web1.xml").read_text())
-        cd_boot.request(self.here.cluster, self.here.vm("web1"), root, seconds)
+        cdrom_boot.request(self.here.cluster, self.here.vm("web1"), root, seconds)
 
     def said(self, text: str) -> int:
         return (self.folder / "serial.log").read_text(errors="replace").count(text)
@@ -216,7 +217,10 @@ def test_the_driver_disk_and_the_network_change_in_the_running_guest(one):
         one.vm["interfaces"] = [card]
         one.deploy()
         assert "vnet" in one.run("ip", "link", "show", "master", bridge)
-    assert "b.iso" in one.drives() and "a.iso" not in one.drives()
+    command.change(one.here, "web1", "b.iso")
+    snapshot.create(one.here, "web1", "with-cds")
+    one.has_no_drift()
+    assert one.drives().count("b.iso") == 2 and "a.iso" not in one.drives()
 
 
 def test_the_command_inserts_only_images_of_the_iso_directory(one):
@@ -248,6 +252,7 @@ def test_an_unattended_installation_is_a_task_that_can_be_deferred_and_cancelled
         lock.ask_to_end(str(one.folder), "by a test")
 
     one.vm["install"] = {"iso": f"{one.isos}/a.iso", "answers": "all"}
+    one.vm["disks"][0]["bus"] = "ide"  # the BIOS hides virtio disks outside the boot order
     one.deploy(replace(MINION, deferred=("web1",)))
     with pytest.raises(tasks.Cancelled):
         one.deploy(replace(MINION, on_progress=cancel))

@@ -93,5 +93,6 @@ def test_cd_and_network_outlast_a_deployment_a_migration_and_a_failover(story):
 
     with edited(story) as pillar:
         for vm in pillar["vms"]:
-            vm |= {"state": "absent"} if vm["name"] in NAMES else {}
+            if vm["name"] in NAMES:
+                vm["state"] = "absent"
     run(story, "deploy allow='{resource_restart: [hand1, auto1]}'")

@@ -65,7 +65,7 @@ def failures(monkeypatch):
 
 def test_an_installation_comes_last_without_the_lock_and_is_repeated(site_with, failures):
     site = site_with({})
-    site.edit({"vms[2]": APP})
+    site.document = site.document | {"vms": [*site.document["vms"], APP]}
     failures.append(KvmhaError("no such repository"))
     assert "no such repository" in str(site.type("deploy").problems)
     outcome = site.type("deploy")

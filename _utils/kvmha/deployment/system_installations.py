@@ -12,6 +12,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Disruption, Plan
 from kvmha.deployment.cluster_plan import Line
 from kvmha.deployment.system_desired_cib import of_one_vm
+from kvmha.jobs import system_vm_power as power
 from kvmha.observing.facts.failover_result import vm_to_prove
 from kvmha.resources import system as resources
 from kvmha.salt_adapter.system_salt_master import Master
@@ -34,13 +35,13 @@ def deferred(master: Master, cluster: ClusterSpec) -> list[Vm]:
     ]
 
 
-def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
-    """Keep the installations among ``lines`` for the last step; return the other lines."""
+def set_aside(master: Master, lines: Iterable[Line], leader: str) -> list[Line]:
+    """Keep the installations among ``lines`` for the last step on ``leader``; return the rest."""
     decided, others = master.run.deployment, []
     names = {address: vm.name for vm in decided.deferred for address in task_changes(vm)}
     for line in lines:
         if vm := names.get(line.change.address):
-            decided.installations[vm] = line.who[0]
+            decided.installations[vm] = leader
             later = {it for it in decided.unreported if f"vm-{vm}" in it}  # in the CIB
             decided.unreported -= {line.change.address, *later}
         else:
@@ -58,4 +59,6 @@ def install(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
     desired = of_one_vm(minion.pillar, minion.grains, here.cluster, vm)
     allowed = Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
     added, _ = resources.apply(here.runner, desired, allow=allowed, on_progress=here.tell)
+    if not here.vm(vm).stopped:
+        power.start(here, (vm,))  # waits, and fails if the VM does not start
     return Plan.joined([installed, added])

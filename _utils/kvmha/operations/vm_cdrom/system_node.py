@@ -14,7 +14,7 @@ from kvmha.operations.vm_restart import system_node as restarts
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_claims as claims
 from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.cdrom import system_boot as cd_boot
+from kvmha.vms.cdrom import system_boot as cdrom_boot
 from kvmha.vms.cdrom import system_library as library
 from kvmha.vms.domain import overlays, system_live
 from kvmha.vms.domain.format import Element
@@ -71,7 +71,7 @@ def plan_boot(here: NodeContext, vm: str, iso: str | None, force: bool) -> Plan:
     if not Path(path := cdrom.medium_in(cdrom.drive_of(root))).is_file():
         text = f"there is no file {path}" if path else f"{vm} has no CD in its drive"
         raise Refused(text, hint="name an image with iso=")
-    if not cd_boot.is_possible(root):
+    if not cdrom_boot.is_possible(root):
         hint = "remove domain.os.kernel and domain.on_reboot, and deploy"
         raise Refused(f"the settings of {vm} keep it from booting a CD", hint=hint)
     if machine.vm.stopped:
@@ -91,19 +91,19 @@ def boot(here: NodeContext, vm: str, force: bool, expect: str) -> Plan:
     machine, todo = _machine(here, vm), plan_boot(here, vm, None, force)
     todo.refuse_stale(expect)
     seconds = restarts.longest(here.cluster, todo) + _SPARE_SECONDS
-    cd_boot.suspend_checks(here.runner, machine.vm)
-    cd_boot.request(here.cluster, machine.vm, machine.stored(), seconds)
+    cdrom_boot.suspend_checks(here.runner, machine.vm)
+    cdrom_boot.request(here.cluster, machine.vm, machine.stored(), seconds)
     try:
         if machine.running() is None:
             done = power.start(here, (vm,), todo)
         else:
             done = restarts.restart(here, vm, "", force, None)
     finally:
-        is_ignored = cd_boot.withdraw(here.cluster, machine.vm)
+        is_ignored = cdrom_boot.withdraw(here.cluster, machine.vm)
     if is_ignored:
         hint = "salt-run kvmha.deploy updates the resource agents"
         raise KvmhaError(f"{vm} has started, but not from its CD", hint=hint)
-    return replace(done, changes=todo.changes).noted(*cd_boot.advice(machine.vm))
+    return replace(done, changes=todo.changes).noted(*cdrom_boot.advice(machine.vm))
 
 
 def _machine(here: NodeContext, name: str) -> Machine:

@@ -129,7 +129,8 @@ def record(
     changed = {step.part for step in done if step.verb != DETACH}
     present = {domain.device_of(address) for address in domain.values(running)}
     names = {name for name in domain_merge.owned(desired) if domain.device_of(name) in changed}
-    for name in domain_merge.owned(running):
+    ends = tuple(f"{it.part}.{tag}" for it in done if it.verb == UPDATE for tag in updates.PARTS)
+    for name in (it for it in domain_merge.owned(running) if not it.startswith(ends)):
         part = domain.device_of(name)
         if part in present or not part.startswith(("disk[", "interface[", "controller[")):
             names.add(name)

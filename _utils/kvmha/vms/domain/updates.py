@@ -19,6 +19,7 @@ from kvmha.vms.domain.desired_disks import SEED
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.merge import merge, owned
 
+PARTS = ("source", "vlan", "virtualport")  # that an update replaces
 _DRIVE = "self::disk[@device='cdrom'][@type='file']"
 _CARD = "self::interface[@type='bridge' or @type='network'][mac]"
 _EMPTY = "no CD"

@@ -9,7 +9,7 @@ from kvmha.core.runner import Runner
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_images as images
 from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.cdrom import system_boot as cd_boot
+from kvmha.vms.cdrom import system_boot as cdrom_boot
 from kvmha.vms.cdrom.places import is_within, mounts
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import Observed
@@ -51,7 +51,7 @@ def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, observed: Observed, xml: 
     if not is_due(vm, observed) and (has_system or not vm.cdrom or observed.xml is not None):
         return []
     is_blank = is_due(vm, observed) or not observed.images  # else its boot order decides
-    if is_blank and cd_boot.is_possible(root := domain.parse(xml)):
-        cd_boot.request(spec, vm, root, LONGEST_SECONDS)
-    cd_boot.suspend_checks(runner, vm)
-    return cd_boot.advice(vm)
+    if is_blank and cdrom_boot.is_possible(root := domain.parse(xml)):
+        cdrom_boot.request(spec, vm, root, LONGEST_SECONDS)
+    cdrom_boot.suspend_checks(runner, vm)
+    return cdrom_boot.advice(vm)

@@ -18,4 +18,5 @@ vms:
     memory: 8GiB
     freeze: false
     disks: [{file: system.raw, size: 64GiB, target: vda}]
+    cdrom: /srv/vmstore/iso/windows.iso
     driver_disk: /srv/vmstore/iso/virtio-win.iso

@@ -85,6 +85,7 @@
       <target dev="sde" bus="sata"/>
       <readonly/>
       <alias name="ua-cdrom"/>
+      <source file="/srv/vmstore/iso/windows.iso" startupPolicy="optional"/>
     </disk>
     <controller type="usb" index="0" model="qemu-xhci">
       <address type="pci" domain="0x0000" bus="0x01" slot="0x00" function="0x0"/>

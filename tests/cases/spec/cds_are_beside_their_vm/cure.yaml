@@ -1,1 +1,1 @@
-vms[0].cdrom: /srv/vmstore/iso/leap.iso
+vms[0].cdrom: /srv/dbstore/iso/leap.iso
