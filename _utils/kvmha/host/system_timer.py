@@ -16,7 +16,7 @@ from kvmha.host.desired_timer import Settings, Timer
 from kvmha.host.system_homes import housed
 from kvmha.schema.form_yaml import merge
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.reader import read_cluster, without_former
+from kvmha.spec.reader import normalized, read_cluster
 
 S = TypeVar("S", bound=Settings)
 
@@ -69,4 +69,4 @@ def saved(kind: type[S], config: Path, state: str) -> tuple[ClusterSpec, S]:
     if settings is None:
         raise KvmhaError(f"{config} does not exist", hint=f"apply the state {state}")
     # It was valid when it was saved.
-    return housed(without_former(read_cluster(merge(settings.spec))[0])), settings
+    return housed(normalized(read_cluster(merge(settings.spec))[0])), settings

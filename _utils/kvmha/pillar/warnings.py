@@ -32,7 +32,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
     checks = (
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
-        *(fencing_loop, path_warnings, _backups, _drbd),
+        *(fencing_loop, path_warnings, _backups, _drbd, implied_pins),
     )
     return [problem for check in checks for problem in check(spec)]
 
@@ -41,6 +41,15 @@ def _single_node(spec: ClusterSpec) -> Iterator[Problem]:
     if len(spec.nodes) == 1:
         message = "with one node, no VM survives the loss of its host"
         yield Problem("nodes", message, "add a second node", "NODES_TOO_FEW")
+
+
+def implied_pins(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn of an ``avoid`` that leaves one node. Unlike a pin, it would admit a new node."""
+    for index, vm in enumerate(spec.vms):
+        if not vm.pinned_to and (host := spec.only_host(vm)):
+            message = f"only '{host}' is left for '{vm.name}', so it has no failover"
+            hint = f"shorten avoid, or replace it with pinned_to: {host}"
+            yield Problem(f"vms[{index}].avoid", message, hint, "PLACEMENT_TOO_NARROW")
 
 
 def _names(spec: ClusterSpec) -> Iterator[Problem]:

@@ -193,7 +193,7 @@ class ClusterSpec:
     """The top-level keys under ``kvmha``.
 
     Once it is checked, VMs with ``state: absent`` are no longer in ``vms``, but in
-    ``former_vms``.
+    ``former_vms``, and the ``avoid`` of a VM with ``pinned_to`` lists all other nodes.
     """
 
     cluster: Cluster = field("object", "The cluster's identity.", of=Cluster)
@@ -258,7 +258,8 @@ class ClusterSpec:
     former_vms: tuple[Vm, ...] = ()  # no key of the pillar
     moving_vms: tuple[Vm, ...] = ()  # nor this: see ``system_homes.housed``
     migrate_by_default: frozenset[str] = frozenset()  # nor this: VMs that migrate without the key
-    restarting_vms: frozenset[str] = frozenset()  # those of them that SELinux keeps from it
+    tpm_vms: frozenset[str] = frozenset()  # those of them with a TPM: see ``tpm_migration``
+    restarting_vms: frozenset[str] = frozenset()  # those that their TPM or SELinux keeps from it
 
     @property
     def allowed(self) -> dict[str, str]:
@@ -293,6 +294,24 @@ class ClusterSpec:
     def migrates(self, vm: Vm) -> bool:
         """Return True if Pacemaker may migrate ``vm``: see ``system_migration_default``."""
         return bool(vm.migrate) and vm.name not in self.restarting_vms
+
+    def has_migration_settings(self, vm: Vm) -> bool:
+        """Return True if the resource of ``vm`` gets the parameters and operations to migrate."""
+        return self.migrates(vm) if vm.name in self.tpm_vms else bool(vm.migrate)
+
+    def is_known_to_migrate(self, vm: Vm) -> bool:
+        """Return True if ``vm`` has another host, and no TPM that may keep it from migrating."""
+        return bool(vm.migrate) and vm.name not in self.tpm_vms and not self.only_host(vm)
+
+    def only_host(self, vm: Vm) -> str:
+        """Return the node to which ``pinned_to`` or ``avoid`` ties ``vm``, or an empty string."""
+        left = [node.name for node in self.nodes if node.name not in vm.avoid]
+        return vm.pinned_to or (left[0] if vm.avoid and len(left) == 1 else "")
+
+    @property
+    def pins(self) -> dict[str, str]:
+        """The VMs that have an ``only_host``, each with that node."""
+        return {vm.name: host for vm in self.vms if (host := self.only_host(vm))}
 
     def filesystem_of(self, vm: Vm) -> Filesystem | None:
         """Return the filesystem that holds ``vm``, or None when there is none."""

@@ -228,6 +228,13 @@ class Vm(Removable):
         default=(),
         example=["ha-host3"],
     )
+    pinned_to: str = field(
+        "name",
+        "The only node on which the virtual machine runs, such as the one with its USB or PCI "
+        "device. It then has no failover.",
+        default="",
+        example="ha-host1",
+    )
     tier: str = field("name", "Tier that the virtual machine belongs to.", default="", example="db")
     priority: int | None = field(
         "integer",

@@ -84,16 +84,38 @@ def placement_is_consistent(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 @rule("nodes[].name", "vms[].avoid[]")
-def placement_leaves_two_nodes(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require at least two eligible nodes for each VM, so that it can fail over."""
+def placement_leaves_a_node(spec: ClusterSpec) -> Iterator[Problem]:
+    """Require an eligible node for each VM."""
     names = {node.name for node in spec.nodes}
     for index, vm in enumerate(spec.vms):
-        left = names - set(vm.avoid)
-        if len(left) < 2 <= len(names):
-            where = f"only '{left.pop()}' is" if left else "no node is"
-            message = f"{where} left for '{vm.name}'"
-            hint = "shorten avoid so that the VM can run on at least two nodes"
+        if len(names) > 1 and names <= set(vm.avoid):
+            message = f"no node is left for '{vm.name}'"
+            hint = "shorten avoid; to remove the VM's only node, deploy that change first"
             yield Problem(f"vms[{index}].avoid", message, hint, "PLACEMENT_TOO_NARROW")
+
+
+@rule("nodes[].name", "vms[].pinned_to", "vms[].prefer[]", "vms[].avoid[]")
+def pins_name_an_eligible_node(spec: ClusterSpec) -> Iterator[Problem]:
+    """Require ``pinned_to`` to name a node, and ``prefer`` and ``avoid`` to agree with it."""
+    names = [node.name for node in spec.nodes]
+    for index, vm in enumerate(spec.vms):
+        place, host = f"vms[{index}].pinned_to", vm.pinned_to
+        if host and host not in names:
+            message = f"'{vm.name}' is pinned to '{host}', which is not in nodes"
+            hint = f"before you remove its node, deploy another pinned_to; {known(host, names)}"
+            yield Problem(place, message, hint, "NODE_UNKNOWN")
+        elif host and (host in vm.avoid or set(vm.prefer) - {host}):
+            message = f"'{vm.name}' is pinned to '{host}', but avoids it or prefers another node"
+            yield Problem(place, message, "remove prefer and avoid", "PLACEMENT_CONTRADICTS")
+
+
+@rule("nodes[].name", "vms[].name", "vms[].pinned_to", "vms[].avoid[]", "validate.vm")
+def validated_vm_can_fail_over(spec: ClusterSpec) -> Iterator[Problem]:
+    """Refuse a failover test with a VM that has only one node."""
+    if host := spec.pins.get(spec.validate.vm):
+        message = f"'{spec.validate.vm}' is pinned to '{host}', and cannot fail over"
+        hint = "name another VM, or remove the key"
+        yield Problem("validate.vm", message, hint, "PLACEMENT_TOO_NARROW")
 
 
 @rule("vms[].interfaces[].bridge", "libvirt.networks")

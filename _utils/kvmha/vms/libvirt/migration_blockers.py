@@ -43,6 +43,7 @@ _UP_TO_QEMU = (
     " | cpu[@migratable='off'] | *[local-name()='commandline' or local-name()='override']"
 )
 _SHARED_TPM = {"libvirt": (8, 10), "swtpm": (0, 8)}
+TPM_NEEDS = "libvirt 8.10, swtpm 0.8 and one user id for swtpm on all hosts"
 
 
 def certain(root: Any) -> list[str]:

@@ -18,22 +18,43 @@ from kvmha.vms.libvirt.schema_migration import AGENT_USER
 from kvmha.vms.schema import Vm
 
 _WRITABLE = "devices/disk[not(readonly or @device='cdrom')]"
+_PLAIN_TPM = "backend[@type='emulator'][not(source or encryption)]"
 # Caches: qemuMigrationSrcIsSafe in libvirt's qemu_migration.c.
-_UP_TO_HOSTS = (
-    "devices/tpm | cpu[@mode != 'custom']"
-    f" | {_WRITABLE}/driver[@cache != 'none'][@cache != 'directsync']"
-    f" | {_WRITABLE}[source][not(source/@file and driver/@cache)]"
-)
+_UP_TO_HOSTS = {
+    "devices/hostdev": "a passed-through device",
+    f"devices/tpm[not({_PLAIN_TPM})]": "a TPM with its own backend, source or secret",
+    "cpu[@mode != 'custom']": "the CPU of its host",
+    f"{_WRITABLE}/driver[@cache != 'none'][@cache != 'directsync']": "an unsafe cache mode",
+    f"{_WRITABLE}[source][not(source/@file and driver/@cache)]": "a disk that hosts may not share",
+}
 _STATIC_LABEL = "seclabel[@type='static' or @type='none'][not(@model != 'selinux')]"
 
 
 def resolved(spec: ClusterSpec) -> ClusterSpec:
     """Return the valid ``spec`` with a value for each ``migrate``."""
-    unset = [vm for vm in spec.vms if vm.migrate is None] if _has_transport(spec) else []
+    unset = [vm for vm in spec.vms if vm.migrate is None and not _lack_of_transport(spec)]
     own = _configured_in_cib(spec)
-    live = frozenset(vm.name for vm in unset if f"vm-{vm.name}" not in own and _is_able(spec, vm))
+    able = [vm for vm in unset if f"vm-{vm.name}" not in own and not _own_obstacle(spec, vm)]
+    live = frozenset(vm.name for vm in able)
+    with_tpm = frozenset(vm.name for vm in able if _has_tpm(spec, vm))
     vms = tuple(replace(vm, migrate=vm.migrate or vm.name in live) for vm in spec.vms)
-    return replace(spec, vms=vms, migrate_by_default=live)
+    return replace(spec, vms=vms, migrate_by_default=live, tpm_vms=with_tpm)
+
+
+def obstacle(spec: ClusterSpec, vm: Vm) -> str:
+    """Return why ``vm`` of a loaded ``spec`` does not migrate live, or an empty string.
+
+    For ``spec.tpm_vms``, the answer is a condition that only the hosts can check.
+    """
+    if host := spec.only_host(vm):
+        return f"it is pinned to {host}"
+    if vm.name in spec.tpm_vms:
+        return f"its TPM migrates only if it was created with {migration_blockers.TPM_NEEDS}"
+    if vm.migrate:
+        return ""
+    if f"vm-{vm.name}" in _configured_in_cib(spec):
+        return "allow-migrate under cib decides"
+    return _own_obstacle(spec, vm) or _lack_of_transport(spec) or "it has migrate: false"
 
 
 def needs_label(spec: ClusterSpec, vm: Vm) -> bool:
@@ -61,14 +82,17 @@ def _files(root: Any) -> list[str]:
     return [] if root is None else list(root.xpath(f"{_WRITABLE}/source/@file"))
 
 
-def _has_transport(spec: ClusterSpec) -> bool:
-    """Return True if kvmha may connect the hosts. No default opens a port without a password."""
+def _lack_of_transport(spec: ClusterSpec) -> str:
+    """Return why kvmha may not connect the hosts. No default opens a port without a password."""
     migration = spec.libvirt.migration
-    if len(spec.nodes) < 2 or "libvirt" in spec.as_found:
-        return False
+    if len(spec.nodes) < 2:
+        return "the cluster has one node"
+    if "libvirt" in spec.as_found:
+        return "libvirt is as_found"
     if migration.transport == "tcp":
-        return spec.moves
-    return bool(AGENT_USER.fullmatch(migration.user or "root"))
+        return "" if spec.moves else "the transport tcp needs migrate: true"
+    is_usable = AGENT_USER.fullmatch(migration.user or "root")
+    return "" if is_usable else "the resource agent cannot use libvirt.migration.user"
 
 
 def _configured_in_cib(spec: ClusterSpec) -> set[str]:
@@ -81,18 +105,25 @@ def _configured_in_cib(spec: ClusterSpec) -> set[str]:
     }
 
 
-def _is_able(spec: ClusterSpec, vm: Vm) -> bool:
-    has_tpm = (vm.os or spec.vm_defaults.os) == "windows"
+def _has_tpm(spec: ClusterSpec, vm: Vm) -> bool:
+    is_windows = (vm.os or spec.vm_defaults.os) == "windows"
+    return is_windows or bool(vm.domain and encode(vm.domain).xpath("devices/tpm"))
+
+
+def _own_obstacle(spec: ClusterSpec, vm: Vm) -> str:
     try:
         root = encode(vm.domain) if vm.domain else None
     except (KvmhaError, ValueError):  # reported where the domain is built
-        return False
-    is_bound = root is not None and (
-        migration_blockers.certain(root)
-        or migration_blockers.is_up_to_qemu(root)
-        or root.xpath(_UP_TO_HOSTS)
-    )
-    return not has_tpm and not is_bound and _shares_storage(spec, vm, root)
+        return "its domain is invalid"
+    if root is not None:
+        doubts = [text for path, text in _UP_TO_HOSTS.items() if root.xpath(path)]
+        if parts := migration_blockers.certain(root) or doubts:
+            return f"it has {' and '.join(parts)}"
+        if migration_blockers.is_up_to_qemu(root):
+            return "it has a device or setting that QEMU may be unable to migrate"
+    if vm.domain and vm.domain.whole and _has_tpm(spec, vm):
+        return "it has a TPM, and domain.whole"
+    return "" if _shares_storage(spec, vm, root) else "only one host at a time can use its storage"
 
 
 def _shares_storage(spec: ClusterSpec, vm: Vm, root: Any) -> bool:
