@@ -8,6 +8,8 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.observing.facts.aspects import Restarts
+from kvmha.observing.views import system_master_status
 from tests.simulated import simulated_world
 from tests.simulated.simulated_node import Node
 
@@ -73,6 +75,34 @@ def test_a_deployment_restarts_it_only_with_new_xml(site_with, monkeypatch, is_r
             simulated_world.Minion, name, lambda _, it=plan, **__: it, raising=False
         )
     assert (REASON in str(site.type("plan"))) is not is_repaired
+
+
+@pytest.mark.usefixtures("refusing")
+@pytest.mark.parametrize("command", ["patch confirm=alpha", "deploy"])
+def test_a_pinned_vm_keeps_running_too(site_with, changed, command):
+    site = site_with({"vms[0].pinned_to": "ha-host2", "vms[0].prefer": []})
+    site.document = changed(site.document, {"corosync.system.priority": "max"})
+    site.fault("updates", "ha-host2", "kernel")
+    assert REASON in str(site.type(f"{command} allow=cluster_stop"))
+    assert not site.cluster.stopped
+
+
+@pytest.mark.parametrize("other_disks", [{}, {"web1": ("vda is b.raw, but a.raw in its XML",)}])
+def test_the_status_advises_no_restart_onto_stale_disks(site_with, monkeypatch, other_disks):
+    offer, observe = Node.migration__offer, system_master_status._observe
+
+    def with_other_disks(node, question):
+        return replace(offer(node, question), other_disks=other_disks)
+
+    def with_pending_restart(*arguments):
+        seen, pending = observe(*arguments), Restarts({"web1": ("disk[vda]",)})
+        return replace(seen, nodes=tuple(replace(it, restarts=pending) for it in seen.nodes))
+
+    monkeypatch.setattr(Node, "migration__offer", with_other_disks)
+    monkeypatch.setattr(system_master_status, "_observe", with_pending_restart)
+    status = str(site_with().type("status"))
+    assert "restart pending" in status
+    assert ("kvmha.restart_vm web1" in status) is (not other_disks)
 
 
 def test_only_the_target_of_a_restart_counts(site_with, refusing):

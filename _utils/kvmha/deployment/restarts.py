@@ -69,11 +69,13 @@ def takes_all(change: Change) -> bool:
 
 def impact(spec: ClusterSpec, node: str, active: Sequence[str]) -> tuple[str, ...]:
     """Return what a restart of the cluster services on ``node`` means for its VMs, ``active``."""
-    here = [vm for vm in spec.vms if vm.name in active]
+    pinned = [vm for vm, host in spec.pins.items() if vm in active and host == node]
+    here = [vm for vm in spec.vms if vm.name in active and vm.name not in pinned]
     live = ", ".join(vm.name for vm in here if spec.migrates(vm))
     others = ", ".join(vm.name for vm in here if not spec.migrates(vm))
     effects = f"; live-migrated to another node: {live}" if live else ""
     effects += f"; shut down and started on another node: {others}" if others else ""
+    effects += f"; shut down until the node is back: {', '.join(pinned)}" if pinned else ""
     return (f"{node}: its cluster services restart{effects or '; no VM runs there'}",)
 
 

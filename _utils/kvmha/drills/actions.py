@@ -121,7 +121,7 @@ def vm_of(text: str, spec: ClusterSpec) -> str:
     if text in names:
         return text
     if text == "migrating":
-        names, text = [vm.name for vm in spec.vms if vm.migrate], "1"
+        names, text = spec.migrating_vms, "1"
     if text == "block":
         names, text = [vm.name for vm in spec.vms if any(d.is_block for d in vm.disks)], "1"
     if text.isdecimal() and 1 <= int(text) <= len(names):

@@ -180,7 +180,8 @@ class Expectations:
         action, snapshot, vms = self._action, snapshots[-1], self._setting.spec.vms
         if action and action.fault == "migrate":
             vm = next(vm for vm in vms if vm.name == action.arguments["vm"])
-            yield from guests.interruptions(snapshots, vm, migrates=True) if vm.migrate else ()
+            if self._setting.spec.migrates(vm):
+                yield from guests.interruptions(snapshots, vm, migrates=True)
         faults = [action] if action else self._healed
         if not self._setting.fencing or not faults or any(fault.moves for fault in faults):
             return
@@ -268,6 +269,14 @@ class Expectations:
             return []
         return [f"no VM of {node} has run on another host"]
 
+    def _expected_vms(self, snapshot: Snapshot) -> list[str]:
+        """Return the VMs that must run: all but those pinned to a host that the drill has hit."""
+        hit = {node.name for node in snapshot.nodes if not node.is_quorate}
+        if self._action:
+            hit |= self.down | ({self._action.node} if self._fault in STORAGE_LOSS else set())
+        pins = self._setting.spec.pins
+        return [vm for vm in self._setting.terms.vms if pins.get(vm) not in hit]
+
     def _vm_problems(self, snapshots: Sequence[Snapshot]) -> list[str]:
         """Return in sentences which VMs are not where they should be, or do not go on."""
         action, snapshot, terms = self._action, snapshots[-1], self._setting.terms
@@ -275,7 +284,7 @@ class Expectations:
             return [f"{vm} has no process" for vm in terms.vms if not guests.copies(snapshot, vm)]
         if self._fault == NETWORK_LOSS:  # they are judged when it returns
             return []
-        problems = place_problems(snapshot, terms.vms)
+        problems = place_problems(snapshot, self._expected_vms(snapshot))
         if action is None:
             recent = snapshots[-self.observations :]
             serial = terms.persistent if self._healed else ()
@@ -310,8 +319,8 @@ class Expectations:
 
 
 def affected(spec: ClusterSpec, action: Action, places: Mapping[str, str]) -> list[str]:
-    """Return the VMs on the node of ``action``; for the loss of one disk, those that need it."""
-    vms = [vm for vm, host in places.items() if host == action.node]
+    """Return the VMs that must leave the node of ``action``; if one disk is lost, its users."""
+    vms = [vm for vm, host in places.items() if host == action.node and vm not in spec.pins]
     if action.fault != "vm_disk_loss":
         return vms
     lost = block_disks(spec, str(action.arguments["vm"]))[:1]

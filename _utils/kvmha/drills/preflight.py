@@ -175,7 +175,8 @@ def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) 
     lines = [f"{name} may be fenced or reboot" for name in setting.names if name in nodes]
     for vm in terms.vms:
         hosts = [host for host in snapshot.hosts(vm) if host in nodes]
-        lines += [f"{vm}, on {host}, may go down and restart elsewhere" for host in hosts]
+        fate = "until that host is back" if vm in setting.spec.pins else "and restart elsewhere"
+        lines += [f"{vm}, on {host}, may go down {fate}" for host in hosts]
     for address in terms.addresses:
         holders = [host for host in snapshot.holders(address) if host in nodes]
         lines += [f"{address}, on {host}, may move" for host in holders]

@@ -226,7 +226,10 @@ _NEEDS: dict[str, tuple[Callable[[ClusterSpec], bool], str]] = {
     ),
     "dlm": (lambda spec: spec.storage.uses_dlm, "requires DLM, but no storage uses it"),
     "vm": (lambda spec: bool(spec.vms), "requires a VM, but vms is empty"),
-    "migration": (lambda spec: spec.moves, "requires live migration, but no VM sets migrate"),
+    "migration": (
+        lambda spec: bool(spec.migrating_vms),
+        "requires live migration, but no VM sets migrate",
+    ),
     "block": (
         lambda spec: any(disk.is_block for vm in spec.vms for disk in vm.disks),
         "requires a VM with a LUN or logical volume, but all disks are files",

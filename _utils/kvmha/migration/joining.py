@@ -44,6 +44,7 @@ def needs(spec: ClusterSpec, of_members: Collection[Offer]) -> dict[str, Needs]:
 def check(spec: ClusterSpec, of_members: Collection[Offer], of_new: Offers) -> list[Problem]:
     """Return why one of the new hosts cannot run a VM that may come to it."""
     problems = shortages.unanswered(of_new)
+    restarting = {name for offer in of_members for name in offer.restarting}
     for node, offer in known(of_new).items():
         vms_with: dict[str, list[str]] = {}
         for vm in spec.vms:
@@ -53,7 +54,8 @@ def check(spec: ClusterSpec, of_members: Collection[Offer], of_new: Offers) -> l
             reasons += shortages.huge_pages(fit.needs, offer, {})
             if fit.has("hypervisors", fit.needs.virttype) and fit.unknown is None:
                 reasons += shortages.cpu_at_start(fit, offer, of_members)
-                reasons += _ids(fit, offer.user_ids, of_members) if vm.migrate else ()
+                if vm.migrate and vm.name not in restarting:
+                    reasons += _ids(fit, offer.user_ids, of_members)
             for reason in reasons:
                 vms_with.setdefault(reason, []).append(vm.name)
         problems += [

@@ -34,6 +34,7 @@ Matrix = dict[str, dict[str, Reasons]]
 
 _MANY = 10  # VMs
 NO_LABEL = "no live migration without a static SELinux label; see docs/how-to/selinux.md"
+_TPM_RESTARTS = f"no live migration with this TPM; see {HOW_TO}#migrate-live"
 _NO_TPM = "(hint: update the hosts, or set migrate: false)"
 
 
@@ -120,8 +121,9 @@ def matrix(spec: ClusterSpec, offers: Offers) -> Matrix:
 
 def table(spec: ClusterSpec, offers: Offers, *, is_brief: bool = False) -> list[str]:
     """Return the matrix as lines; of many VMs, one that ``is_brief`` lists those with a NO."""
-    rows, names = matrix(spec, offers), sorted(restarting_vms(offers))
-    notes = [f"{some(names, _MANY)}: {NO_LABEL}"] if names else []
+    rows, restarting = matrix(spec, offers), restarting_vms(offers)
+    causes = {NO_LABEL: restarting - spec.tpm_vms, _TPM_RESTARTS: restarting & spec.tpm_vms}
+    notes = [f"{some(sorted(vms), _MANY)}: {cause}" for cause, vms in causes.items() if vms]
     if not rows:
         return notes or ["no VM uses live migration (vms[].migrate)"]
     nodes = [node.name for node in spec.nodes]
@@ -138,7 +140,7 @@ def table(spec: ClusterSpec, offers: Offers, *, is_brief: bool = False) -> list[
 
 
 def restarting_vms(offers: Offers) -> set[str]:
-    """Return the VMs that would migrate by default, but for their dynamic SELinux label."""
+    """Return the VMs that would migrate by default, but for their TPM or dynamic SELinux label."""
     return {name for offer in known(offers).values() for name in offer.restarting}
 
 
@@ -263,7 +265,7 @@ class _Judge:
     def _storage_follows(self, vm: Vm) -> bool:
         """Return True if Pacemaker may mount or activate storage for ``vm`` on its host alone."""
         filesystems = (self.spec.filesystem_of(vm), *self.spec.filesystems_of_disks(vm))
-        return not vm.migrate and (
+        return not self.spec.migrates(vm) and (
             any(item and not item.is_shared for item in filesystems)
             or any(disk.volume for disk in vm.disks)
             or bool(self.spec.cib.constraints)

@@ -20,7 +20,7 @@ STARTED_BY_AGENT = ("networks", "pools")  # with the parameter start_resources
 MADE_LATER = ("disks", "folders")
 _COPY = "create it as on the other nodes"
 _START = "or set start_resources in params"
-_AVOID = "add this node to the VM's avoid"
+_AVOID = "set the VM's pinned_to or avoid"
 _LACKS = {
     "hypervisors": "libvirt cannot run domains of type {} (hint: run virt-host-validate qemu)",
     "machines": "QEMU has no machine type {} (hint: install the same QEMU on all nodes; or set the "

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ipaddress
 import os
-import re
 import shlex
 import shutil
 import socket
@@ -111,8 +110,7 @@ class Host:
 
     def version(self, program: str) -> blockers.Version:
         """Return the version of ``program``; that of virsh is libvirt's."""
-        number = re.search(r"\d+(\.\d+)+", self._run(program, "--version"))
-        return tuple(map(int, number[0].split("."))) if number else (0,)
+        return blockers.version_in(self._run(program, "--version"))
 
     def virsh(self, *words: str, stdin: str | None = None) -> str:
         """Return virsh's output. The connection is writable: domcapabilities demands it."""

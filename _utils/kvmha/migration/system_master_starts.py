@@ -15,8 +15,7 @@ from kvmha.migration.offers import Offers, Question, known
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.spec.cluster import ClusterSpec
-
-_OTHER_DISKS = "before a restart, see docs/how-to/domains.md#if-a-vm-runs-on-other-disks"
+from kvmha.vms.domain.disk_differences import BEFORE_RESTART
 
 
 def failing_restarts(
@@ -42,6 +41,12 @@ def failing_restarts(
         Problem(vm, f"would not start again {_text(reasons)}", code="RESTART_REFUSED")
         for vm, reasons in failing.items()
     ]
+
+
+def failing_returns(job: Job, nodes: Collection[str]) -> list[Problem]:
+    """Return why a VM that is pinned to one of ``nodes`` would not start again with its host."""
+    pinned = [vm for vm, host in job.cluster.pins.items() if host in nodes]
+    return failing_restarts(job, Plan(), pinned) if pinned else []
 
 
 def failing_failovers(
@@ -80,7 +85,7 @@ def _responsive(snapshot: Snapshot, names: Collection[str]) -> list[str]:
 def _other_disks(offers: Offers) -> Iterator[Problem]:
     for offer in known(offers).values():
         for vm, lines in offer.other_disks.items():
-            yield Problem(vm, "; ".join(lines), _OTHER_DISKS, "VM_DISKS_DIFFER")
+            yield Problem(vm, "; ".join(lines), BEFORE_RESTART, "VM_DISKS_DIFFER")
 
 
 def _unanswered(offers: Offers) -> Iterator[Problem]:

@@ -148,14 +148,15 @@ def _former_params(spec: ClusterSpec) -> Iterator[Former]:
         is_set = vm.monitor and vm.monitor.reboot_timeout is not None
         if not is_set and "reboot_timeout" not in vm.params:
             yield param("reboot_timeout")
-        if not vm.migrate:
+        if not spec.has_migration_settings(vm):
             yield from (param("migration_transport", value) for value in vms.TRANSPORTS)
         elif "libvirt" not in spec.as_found:  # only the pillar's user gets the keys
             yield param("migration_user")
 
 
 def _families(spec: ClusterSpec) -> tuple[str, ...]:
-    wishes = (f"location-vm-{vm.name}-{wish}-" for vm in spec.vms for wish in ("prefer", "avoid"))
+    keys = ("prefer", "avoid", "pinned")
+    wishes = (f"location-vm-{vm.name}-{key}-" for vm in spec.vms for key in keys)
     bases = [f"lockspace-vm-{vm.name}" for vm in spec.vms if spec.libvirt.locking != "auto"]
     bases += [f"device-{filesystem.resource}" for filesystem in spec.storage.filesystems]
     after = (f"{kind}-{base}" for base in bases for kind in ("order", "colocation"))

@@ -9,7 +9,15 @@ from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
 from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import fencing, lvm, migration_time, placement, storage_watch, vm_monitor
+from kvmha.resources import (
+    fencing,
+    lvm,
+    migration_time,
+    pinning,
+    placement,
+    storage_watch,
+    vm_monitor,
+)
 from kvmha.resources.agents.virtual_domain import AGENT
 from kvmha.resources.overlay import flatten
 from kvmha.resources.parts import after, op, values
@@ -77,7 +85,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
                 "hypervisor": "qemu:///system",
                 "storage": " ".join(storage_watch.needed_by(spec, vm)),
                 **({"shutdown_timeout": str(whole_seconds(vm.stop_timeout))} if forced else {}),
-                **(_migration(spec) if vm.migrate else {}),
+                **(_migration(spec) if spec.has_migration_settings(vm) else {}),
                 **(vm_monitor.params(spec, vm) if vm.monitor else {}),
                 "autoset_utilization_cpu": "false",
                 "autoset_utilization_host_memory": "false",
@@ -97,7 +105,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
             op("start", duration(vm.start_timeout)),
             op("stop", duration(vm.stop_timeout + forced), on_fail="fence"),
             op("monitor", duration(vm.monitor_timeout), interval=duration(vm.monitor_interval)),
-            *(moves if vm.migrate else ()),
+            *(moves if spec.has_migration_settings(vm) else ()),
         ),
     )
 
@@ -113,13 +121,13 @@ def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
     constraints += storage_watch.constraints(spec, vm)
     scores = [str(max(100 - 10 * rank, 10)) for rank in range(len(vm.prefer))]
     wishes = [("prefer", node, score) for node, score in zip(vm.prefer, scores, strict=True)]
-    wishes += [("avoid", node, "-INFINITY") for node in vm.avoid]
+    wishes += [("avoid", node, "-INFINITY") for node in pinning.banned(spec, vm)]
     for wish, node, score in wishes:
         identity = f"location-{resource}-{wish}-{node}"
         constraints.append(
             Constraint(kind="location", id=identity, rsc=resource, node=node, score=score)
         )
-    return constraints
+    return constraints + pinning.constraints(spec, vm)
 
 
 def keep_in_place() -> Constraint:

@@ -299,10 +299,6 @@ class ClusterSpec:
         """Return True if the resource of ``vm`` gets the parameters and operations to migrate."""
         return self.migrates(vm) if vm.name in self.tpm_vms else bool(vm.migrate)
 
-    def is_known_to_migrate(self, vm: Vm) -> bool:
-        """Return True if ``vm`` has another host, and no TPM that may keep it from migrating."""
-        return bool(vm.migrate) and vm.name not in self.tpm_vms and not self.only_host(vm)
-
     def only_host(self, vm: Vm) -> str:
         """Return the node to which ``pinned_to`` or ``avoid`` ties ``vm``, or an empty string."""
         left = [node.name for node in self.nodes if node.name not in vm.avoid]
@@ -312,6 +308,11 @@ class ClusterSpec:
     def pins(self) -> dict[str, str]:
         """The VMs that have an ``only_host``, each with that node."""
         return {vm.name: host for vm in self.vms if (host := self.only_host(vm))}
+
+    @property
+    def migrating_vms(self) -> list[str]:
+        """The VMs that are known to migrate, and have another host to go to."""
+        return [vm.name for vm in self.vms if self.migrates(vm) and not self.only_host(vm)]
 
     def filesystem_of(self, vm: Vm) -> Filesystem | None:
         """Return the filesystem that holds ``vm``, or None when there is none."""

@@ -137,6 +137,7 @@ class Cluster:
 
     def heal(self):
         self._happens("heal")
+        self.banned.clear()
         self.done.append("heal")
         if self.fencing and self.cuts == set(permutations(self.names, 2)):
             self._merges()

@@ -59,6 +59,20 @@ def test_honest_cluster_passes_every_shipped_drill_and_is_healed(name, drill):
     assert record.steps[0].name == "baseline"
 
 
+@pytest.mark.parametrize(
+    "name", [it.name for it in scenarios.SHIPPED if "migration" not in it.needs]
+)
+def test_a_pinned_vm_may_wait_for_its_host(name, spec):
+    pinned = dataclasses.replace(spec.vms[0], pinned_to="ha-host1")
+    drill = scenarios.all_of(spec)[name]
+    setting = Setting.from_drill(dataclasses.replace(spec, vms=(pinned,)), drill)
+    cluster = Cluster(NAMES, {"web1": "ha-host1"}, wrong={"waits for its host"})
+    empty = Record("x", name, drill.proves, "alpha", "2026-01-01T00:00:00Z", 0, "", False)
+    record = Run(setting, cluster, empty).run()
+    assert record.verdict == "passed", (record.problems, verdicts(record))
+    assert cluster.vms == {"web1": "ha-host1"}
+
+
 def test_lost_link_that_stops_storage_fails_its_drill(drill):
     record, _ = drill("lose_link", wrong={"one link for locks"})
     assert record.verdict == "failed"

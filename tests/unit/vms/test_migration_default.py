@@ -21,6 +21,7 @@ from kvmha.pacemaker.cib.document import EMPTY, parse
 from kvmha.pillar import load
 from kvmha.resources import desired, migration_time
 from kvmha.vms.libvirt import desired_shutdown, system_selinux
+from kvmha.vms.libvirt.migration_default import obstacle
 
 GFS2 = {"storage.filesystems[0].type": "gfs2"}
 LABEL = {"model": "selinux", "type": "static", "label": "system_u:system_r:svirt_t:s0:c1,c2"}
@@ -79,7 +80,6 @@ def test_a_vm_migrates_by_default(spec, keys):
         {"vm_defaults": {"migrate": False}},
         {"cib": {"resources": [{"id": "vm-web1", "meta": {"allow-migrate": False}}]}},
         {"nodes": [{"name": "ha-host1", "id": 1, "links": ["192.168.56.101"]}], "validate": {}},
-        {"vms": [TEN[0] | {"os": "windows"}]},
         {"vms[0].domain": {"cpu": {"mode": "host-passthrough"}}},
         {"storage.filesystems[0].type": "xfs", "storage.filesystems[0].max_nodes": None},
         volume("exclusive"),
@@ -92,7 +92,10 @@ def test_a_vm_migrates_by_default(spec, keys):
     ],
 )
 def test_a_vm_that_may_be_unable_stays_valid_and_restarts(spec, keys):
-    assert spec(keys).vms[0].migrate is False
+    cluster = spec(keys)
+    assert cluster.vms[0].migrate is False
+    is_chosen = "vms[0].migrate" in keys or "vm_defaults" in keys
+    assert (obstacle(cluster, cluster.vms[0]) == "it has migrate: false") is is_chosen
 
 
 @pytest.fixture

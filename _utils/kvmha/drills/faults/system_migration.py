@@ -46,7 +46,7 @@ def prepare(here: Here, arguments: Facts) -> Prepared:
     """Check that ``vm`` runs here and can migrate, and choose its target."""
     vm = next(each for each in here.spec.vms if each.name == arguments["vm"])
     others = [node.name for node in here.spec.nodes if node.name not in (here.node, *vm.avoid)]
-    if not vm.migrate or not others:
+    if not here.spec.migrates(vm) or not others:
         raise KvmhaError(
             f"{vm.name} cannot migrate live from {here.node}",
             hint="choose a VM with migrate: true that may run on another host",

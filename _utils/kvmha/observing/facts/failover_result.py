@@ -98,7 +98,8 @@ def _name(value: Any) -> str:
 
 def vm_to_prove(spec: ClusterSpec) -> str:
     """Return the VM whose failover is proven; empty where there is none."""
-    return spec.validate.vm or next((vm.name for vm in spec.vms if not vm.stopped), "")
+    able = (vm.name for vm in spec.vms if not (vm.stopped or spec.only_host(vm)))
+    return spec.validate.vm or next(able, "")
 
 
 def command(spec: ClusterSpec) -> str:
@@ -136,7 +137,7 @@ def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[
         when = f" of {proof.date}" if proof.date else ""
         text = f"the failover test{when} is out of date: {subject} changed since"
         return (Problem("", text, hint, code),)
-    if spec.validate.failover and spec.vms:
+    if spec.validate.failover and len(spec.vms) > len(spec.pins):
         return (Problem("", "failover has never been tested", hint, code),)
     return ()
 
@@ -151,7 +152,8 @@ def impact(spec: ClusterSpec, vm: str, running: Mapping[str, Sequence[str]]) -> 
         )
     fenced = [f"{host} is fenced: it loses power and reboots" for host in hosts]
     away = [name for name, where in running.items() if set(where) & set(hosts)]
-    return (*fenced, *(f"{name} is down {_away(spec)}" for name in away))
+    waits = {name: f"until {host} is back" for name, host in spec.pins.items()}
+    return (*fenced, *(f"{name} is down {waits.get(name) or _away(spec)}" for name in away))
 
 
 def _away(spec: ClusterSpec) -> str:

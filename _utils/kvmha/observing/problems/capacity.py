@@ -81,7 +81,8 @@ def notes(
     places, listed = snapshot.places, []
     for lost in room:
         remaining = {name: amount for name, amount in room.items() if name != lost}
-        if homeless := unplaced(spec, wanted, remaining, places):
+        able = [vm for vm in wanted if spec.only_host(vm) in ("", *remaining)]
+        if homeless := unplaced(spec, able, remaining, places):
             names = ", ".join(f"{vm.name} ({size(vm.memory)})" for vm in homeless)
             text = (
                 f"if {lost} fails, there may not be enough memory for {names}: the other "
@@ -123,6 +124,7 @@ def unplaced(
     """Return the VMs without room: first fit by priority, then running first, then by size."""
     free, homeless = dict(room), []
     homes = {vm: [it for it in hosts if it in room] for vm, hosts in (places or {}).items()}
+    homes |= {vm: [host] for vm, host in spec.pins.items() if host in room}
     for vm in sorted(vms, key=lambda vm: (-(vm.priority or 0), not homes.get(vm.name), -vm.memory)):
         need, hosts = placement.need(spec, vm), _allowed(vm, (*homes.get(vm.name, ()), *room))
         host = next((host for host in hosts if free[host] >= need), None)

@@ -27,7 +27,16 @@ from kvmha.observing.facts.snapshot import (
     ObservedNode,
     Snapshot,
 )
-from kvmha.observing.problems import backups, capacity, cluster, guests, settings, storage, vms
+from kvmha.observing.problems import (
+    backups,
+    capacity,
+    cluster,
+    guests,
+    pinned,
+    settings,
+    storage,
+    vms,
+)
 from kvmha.observing.problems.status import Status, combined
 from kvmha.spec.cluster import ClusterSpec
 
@@ -98,12 +107,13 @@ def status(
     snapshot: Snapshot,
     proofs: fencing_history.FencingHistory | None = None,
     deleted: Mapping[str, str] | None = None,
+    on_other_disks: Collection[str] = (),
 ) -> Status:
     """Return the status of the cluster of ``spec``; ``proofs`` is the ledger as it was kept."""
     observed = replace(combined(spec, snapshot, proofs), deleted=deleted or {})
     verdict = problems(spec, observed)
     remarks = (
-        *notes(spec, observed),
+        *notes(spec, observed, on_other_disks),
         *vms.unlisted(spec, observed),
         *_failover_doubts(spec, snapshot),
     )
@@ -138,7 +148,9 @@ def problems(
     return tuple(dict.fromkeys([*listed, *_unobserved(status.snapshot, needs)]))
 
 
-def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
+def notes(
+    spec: ClusterSpec, status: Status, on_other_disks: Collection[str] = ()
+) -> tuple[Problem, ...]:
     """Return remarks that are no faults: operators' marks, past failures, fencing never proven."""
     marks = [
         Problem("", str(mark.get("text")), code=str(mark.get("code", "")))
@@ -152,7 +164,8 @@ def notes(spec: ClusterSpec, status: Status) -> tuple[Problem, ...]:
         *storage.filling(status),
         *dict.fromkeys(marks),
         *vms.past_failures(status),
-        *vms.restarts_pending(status),
+        *vms.restarts_pending(status, on_other_disks),
+        *pinned.notes(spec, status.snapshot),
         *vms.busy(status.snapshot),
         *vms.snapshots(status.snapshot),
         *capacity.of_status(spec, status.snapshot),

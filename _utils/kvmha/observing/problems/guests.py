@@ -24,6 +24,7 @@ from kvmha.observing.facts.aspects import (
     Storage,
 )
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.observing.problems import pinned
 from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
@@ -126,9 +127,10 @@ def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 
 def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
     """Yield the guests with ``heartbeat: serial`` that wrote nothing between two looks."""
+    waiting = pinned.waiting(spec, now)
     for vm in with_serial(spec):
         is_expected = not now.is_stopped(f"vm-{vm}") and not now.is_excused(f"vm-{vm}")
-        if is_expected and not _has_written(before, now, vm):
+        if is_expected and vm not in waiting and not _has_written(before, now, vm):
             beat, hosts = now.heartbeat(vm), now.hosts(vm) or now.unconfirmed(f"vm-{vm}")
             text = (
                 f"the heartbeat is not advancing (last value: {'none' if beat is None else beat})"

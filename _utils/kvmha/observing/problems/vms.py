@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import restart_command
 from kvmha.observing.facts.aspects import Adoption, Catalogues, Hypervisor, Restarts, Tasks, known
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.problems import capacity
+from kvmha.observing.problems import capacity, pinned
 from kvmha.observing.problems.status import Place, Status
 from kvmha.resources.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.domain.disk_differences import BEFORE_RESTART
 from kvmha.vms.snapshots import listing
 from kvmha.vms.tasks.record import DISK_MOVE
 
@@ -50,7 +51,7 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 yield _without_resource(status, place, label)
         elif not place.nodes and not place.believed:
             if place.address or any(vm.name == place.name for vm in spec.vms):
-                yield from _down(status, place, label)
+                yield from _down(spec, status, place, label)
         elif set(place.nodes) != set(place.believed):
             text = f"{label} is {_on(place.nodes)}, but Pacemaker reports it {_on(place.believed)}"
             # What runs without Pacemaker's knowledge could be started a second time by any job.
@@ -105,16 +106,21 @@ def adopted_down(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for place in status.vms[len(spec.vms) :]:
         is_known = status.snapshot.has_resource(place.resource)
         if is_known and not (place.nodes or place.believed):
-            yield from _down(status, place, place.name)
+            yield from _down(spec, status, place, place.name)
 
 
-def _down(status: Status, place: Place, label: str) -> Iterator[Problem]:
+def _down(spec: ClusterSpec, status: Status, place: Place, label: str) -> Iterator[Problem]:
+    if label in pinned.waiting(spec, status.snapshot):
+        return
     if not status.snapshot.is_stopped(place.resource):
         subject = place.name if place.resource == f"vm-{place.name}" else place.resource
         code = "ADDRESS_DOWN" if place.address else "VM_DOWN"
         hint = f"salt-run kvmha.explain {subject}"
         text = f"{label} is not running"
-        if reason := capacity.shortage(status.snapshot, place.resource):
+        if (host := spec.pins.get(label)) and not status.snapshot.is_member(host):
+            text += f": it is pinned to {host}"
+            hint = "it starts when that host is back"
+        elif reason := capacity.shortage(status.snapshot, place.resource):
             text = f"{label} waits for memory: {reason}"
             hint = "it starts when there is room: bring a host back, or stop another VM"
         yield Problem("", text, hint, code, place.resource)
@@ -196,12 +202,15 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem("", text, f"docs/how-to/{page}", code="VM_UNLISTED")
 
 
-def restarts_pending(status: Status) -> Iterator[Problem]:
-    """Yield the VMs that run with less than is written for them."""
+def restarts_pending(status: Status, on_other_disks: Collection[str] = ()) -> Iterator[Problem]:
+    """Yield the VMs that run with less than is written for them.
+
+    A restart of a VM that runs ``on_other_disks`` than its XML names could boot old data.
+    """
     for restarts in status.snapshot.each(Restarts).values():
         for vm, changes in restarts.pending.items():
             text = f"restart pending: the next start of {vm} applies: {', '.join(changes)}"
-            hint = restart_command(vm)
+            hint = BEFORE_RESTART if vm in on_other_disks else restart_command(vm)
             yield Problem("", text, hint, "RESTART_PENDING")
 
 

@@ -54,7 +54,11 @@ def status(
         known = {}
         troubles.append(str(error))
     snapshot = _observe(master, spec, silent, USUAL, drift)
-    cluster_status = status_of(cluster, snapshot, known, deleted_vms(master, cluster, snapshot))
+    nodes = Nodes.of(master, *master.cluster(spec), silent)
+    failing = failing_failovers(nodes, cluster, snapshot, snapshot.places if drift else ())
+    on_other_disks = [problem.place for problem in failing if problem.code == "VM_DISKS_DIFFER"]
+    deleted = deleted_vms(master, cluster, snapshot)
+    cluster_status = status_of(cluster, snapshot, known, deleted, on_other_disks)
     try:
         if not troubles:
             ledger = {it.node: it for it in cluster_status.ledger}
@@ -63,8 +67,6 @@ def status(
         troubles.append(str(error))
     data: dict[str, Any] = serialize.to_dict(cluster_status)
     notes = [*silence.causes(master, cluster, snapshot), *doubtful(master.pillar, spec)]
-    nodes = Nodes.of(master, *master.cluster(spec), silent)
-    failing = failing_failovers(nodes, cluster, snapshot, snapshot.places if drift else ())
     data["problems"] += map(str, failing)
     data["problem_codes"] += (problem.code for problem in failing)
     return data | {

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -15,6 +15,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import settings
 from kvmha.pacemaker.cib.marks import REASONS
+from kvmha.resources import pinning
 from kvmha.resources.transition import consequences
 from kvmha.resources.transition import system_simulation as simulation
 from kvmha.resources.transition.outcome import MigrationFailed
@@ -55,6 +56,7 @@ def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
 
     A node that leaves standby is planned as if it had joined. Raises Refused, with all reasons,
     where a node would not get empty, a VM would find no other place, or a node would be fenced.
+    A pinned VM needs no other place: it stops, and Pacemaker starts it when the standby ends.
     """
     return _propose(runner, switches, pacemaker.require_cib(runner)).plan
 
@@ -122,15 +124,27 @@ def _propose(runner: Runner, switches: Sequence[Switch], base: str) -> Proposal:
     changes = [change for switch in switches if (change := _set(root, switch))]
     proposal = simulation.preview(runner, base, xml_text.text_of(root))
     emptied = {switch.node for switch in switches if switch.on}
-    if emptied and (reasons := _obstacles(proposal, emptied)):
+    pins = pinning.deployed(root)
+    if emptied and (reasons := _obstacles(proposal, emptied, pins)):
         raise Refused("\n".join(reasons), hint="salt-run kvmha.explain NAME shows why")
     for item in proposal.expected:
         if item.action.resource in proposal.services and item.cost > Disruption.RELOAD:
             name = item.action.resource.removeprefix("vm-")
             changes = [_with_impact(change, name, item.cost) for change in changes]
     leaving = (name for name, nodes in proposal.before.items() if emptied & {*nodes, ""})
-    todo = replace(proposal.priced(()).plan, changes=tuple(changes))
+    todo = proposal.priced(()).plan
+    impact = (*todo.impact, *_fates_of_pinned(todo, pins, emptied))
+    todo = replace(todo, changes=tuple(changes), impact=impact)
     return replace(proposal, plan=todo, subjects=tuple(leaving))
+
+
+def _fates_of_pinned(todo: Plan, pins: Mapping[str, str], emptied: set[str]) -> Iterator[str]:
+    for resource, (_, after) in todo.placement.items():
+        vm, host = resource.removeprefix("vm-"), pins.get(resource)
+        if host in emptied:
+            yield f"{vm} is pinned to {host}, and stays down until that host is in service again"
+        elif host in after:
+            yield f"{vm} starts on {host}"
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
@@ -154,7 +168,7 @@ def _set(root: Any, switch: Switch) -> Change | None:
     return None if old == new else Change.between(f"cib:{where}/{switch.name}", old, new)
 
 
-def _obstacles(proposal: Proposal, emptied: set[str]) -> list[str]:
+def _obstacles(proposal: Proposal, emptied: set[str], pinned: Collection[str]) -> list[str]:
     """Return why the nodes ``emptied`` cannot be; the empty name stands for all of them."""
     reasons = [
         f"{name} would stay on {node}: it is unmanaged or blocked"
@@ -163,6 +177,7 @@ def _obstacles(proposal: Proposal, emptied: set[str]) -> list[str]:
         if emptied & {node, ""}
     ]
     stopped = {action.resource for action in proposal.actions if action.verb == "stop"}
+    stopped.difference_update(pinned)
     reasons += [
         f"no other node can take {service.name}"
         for name, service in proposal.services.items()

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core import records
-from kvmha.core.errors import Refused
+from kvmha.core.errors import Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
@@ -29,6 +29,7 @@ from kvmha.operations.maintenance.system_master import NEEDS, obstacles
 from kvmha.operations.maintenance.system_node import plan_standby, set_standby
 from kvmha.operations.node_removal.system_node import Departure, depart, former_ids, plan_departure
 from kvmha.operations.vm_tasks.system_node import listed
+from kvmha.pillar.warnings import implied_pins
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -100,6 +101,8 @@ def _removal(job: Job) -> _Removal:
             reasons += _paused(job, name, answer.paused)
     reasons += [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
     reasons += _tasks(job, removal.running)
+    if removal.ids:  # the removal may be what leaves a VM with one node
+        reasons += texts(implied_pins(job.cluster))
     reasons = reasons or [
         line for name in removal.running for line in obstacles(job, name, "fencing")
     ]
@@ -107,7 +110,8 @@ def _removal(job: Job) -> _Removal:
         raise Refused("\n".join(dict.fromkeys(reasons)))
     if removal.running:
         removal.standby = job.ask(job.leader(), plan_standby, removal.running, "maintenance")
-        if reasons := failing_moves(job, removal.standby):
+        pinned = _pinned(removal.standby, removal.running)
+        if reasons := pinned or failing_moves(job, removal.standby):
             raise Refused("\n".join(reasons))
     return removal
 
@@ -169,6 +173,16 @@ def _retire(job: Job, removal: _Removal) -> Step:
         for name in new
     ]
     return Step(Plan(tuple(changes), notes=tuple(notes)), act)
+
+
+def _pinned(standby: Plan, nodes: Collection[str]) -> list[str]:
+    """Return the VMs that would wait for a node that never returns."""
+    return [
+        f"{resource.removeprefix('vm-')} is still pinned to {before[0]} (hint: put that node back "
+        "into nodes, and deploy the change of the VM first)"
+        for resource, (before, after) in standby.placement.items()
+        if not after and {*before} & {*nodes}
+    ]
 
 
 def _paused(job: Job, node: str, paused: Collection[str]) -> Iterator[str]:

@@ -17,6 +17,7 @@ from kvmha.jobs.system_nodes import is_silent
 from kvmha.jobs.system_runner import Step, Work, in_sequence, perform, run
 from kvmha.jobs.system_sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
+from kvmha.migration.system_master_starts import failing_returns
 from kvmha.observing.problems import sickness
 from kvmha.observing.problems.stopping import resets
 from kvmha.operations.maintenance import system_master as maintenance
@@ -107,6 +108,7 @@ def _turns(job: Job) -> dict[str, Plan]:
     )
     if not begun:  # a host that is half-way comes back first
         refuse(texts(sickness.harmed(job.cluster, job.snapshot, hosts, later=True)))
+        refuse(texts(failing_returns(job, hosts)))
     maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
     leader = job.leader()
     moves = job.ask(leader, plan_turns, hosts)

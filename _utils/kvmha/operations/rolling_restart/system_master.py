@@ -21,6 +21,7 @@ from kvmha.jobs.system_runner import Step, perform
 from kvmha.jobs.system_states import leader_of_run
 from kvmha.migration.moves import moves
 from kvmha.migration.system_master import check_moves
+from kvmha.migration.system_master_starts import failing_returns
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.stopping import resets
 from kvmha.operations.maintenance.system_node import plan_standby
@@ -144,7 +145,7 @@ def _harmed(job: Job, nodes: Collection[str]) -> list[str]:
 
 
 def _failing_moves(job: Job, node: str) -> list[str]:
-    """Return why a VM would not arrive elsewhere when Pacemaker stops on ``node``."""
+    """Return why a VM would not run again after Pacemaker stops on ``node``."""
     snapshot = job.snapshot
     vms = {vm.name: vm for vm in job.cluster.vms if node in snapshot.hosts(vm.name)}
     if not vms:
@@ -160,7 +161,7 @@ def _failing_moves(job: Job, node: str) -> list[str]:
             for other in job.cluster.nodes
             if other.name not in (node, *vm.avoid) and not snapshot.is_parked(other.name)
         ]
-    return check_moves(job.master, planned)
+    return check_moves(job.master, planned) + texts(failing_returns(job, [node]))
 
 
 def _check_gates(job: Job) -> tuple[list[str], list[str]]:

@@ -9,7 +9,7 @@ from functools import partial
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.system_vm_power import folders_in
 from kvmha.pacemaker import format_crm_simulate as crm_simulate
@@ -30,6 +30,10 @@ def plan(here: NodeContext, vms: tuple[str, ...], to: str) -> Plan:
 
     Raises Refused unless Pacemaker would take them there, and leave them there.
     """
+    for vm in vms:
+        if (host := here.cluster.only_host(here.vm(vm))) not in ("", to):
+            hint = f"to move it, set pinned_to: {to} without prefer and avoid, then run {DEPLOY}"
+            raise Refused(f"{vm} is pinned to {host}", hint=hint)
     proposal = _propose(here, vms, to, pacemaker.require_cib(here.runner))
     moving = (here.vm(vm) for vm in vms if proposal.before.get(f"vm-{vm}") != (to,))
     ended = [line for vm in moving for line in refuse_busy(here.cluster.folder_of(vm))]

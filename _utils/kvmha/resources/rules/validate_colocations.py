@@ -84,7 +84,7 @@ def colocations_do_not_contradict(objects: Objects) -> Iterator[Problem]:
             yield Problem(place, message, hint, "COLOCATION_CONTRADICTS")
 
 
-@objects_rule("nodes[].name", "vms[].avoid[]", *_NEEDS)
+@objects_rule("nodes[].name", "vms[].avoid[]", "vms[].pinned_to", *_NEEDS)
 def colocations_leave_a_node(objects: Objects) -> Iterator[Problem]:
     """Refuse mandatory colocations between resources that have no allowed node in common.
 

@@ -7,6 +7,7 @@ from itertools import combinations
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import size
+from kvmha.resources import pinning
 from kvmha.resources.schema_placement import Company
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
@@ -82,26 +83,30 @@ def processors_are_counted_everywhere(spec: ClusterSpec) -> Iterator[Problem]:
         yield Problem(f"nodes[{lacking}].capacity", message, hint, "CAPACITY_UNEVEN")
 
 
-@rule("placement.strategy", "nodes[].capacity", "vms[].avoid[]", "nodes[].name")
+@rule("placement.strategy", "nodes[].capacity", "vms[].avoid[]", "vms[].pinned_to", "nodes[].name")
 def vms_fit_a_node(spec: ClusterSpec) -> Iterator[Problem]:
     """Require two nodes with enough capacity for each VM, so that the VM can fail over."""
     if not spec.placement.counts or not all(node.capacity for node in spec.nodes):
         return
     for index, vm in enumerate(spec.vms):
+        banned = pinning.banned(spec, vm)
         capacities = [
-            node.capacity for node in spec.nodes if node.capacity and node.name not in vm.avoid
+            node.capacity for node in spec.nodes if node.capacity and node.name not in banned
         ]
         able = [
             capacity for capacity in capacities
             if capacity.memory >= vm.memory and (not capacity.cpus or capacity.cpus >= vm.vcpus)
         ]  # fmt: skip
-        if len(able) < 2 <= len(capacities):
-            need = f"{size(vm.memory)} and {vm.vcpus} vcpu"
+        need = f"{size(vm.memory)} and {vm.vcpus} vcpu"
+        hint = "reduce the VM's size, or raise nodes[].capacity"
+        if (host := spec.only_host(vm)) and capacities and not able:
+            message = f"'{vm.name}' needs {need}, and does not fit on its only node '{host}'"
+            yield Problem(f"vms[{index}]", message, hint, "VM_TOO_LARGE")
+        elif len(able) < 2 <= len(capacities):
             message = (
                 f"'{vm.name}' needs {need} and fits on {len(able)} of its nodes, but failover "
                 "requires two"
             )
-            hint = "reduce the VM's size, or raise nodes[].capacity"
             yield Problem(f"vms[{index}]", message, hint, "VM_TOO_LARGE")
 
 

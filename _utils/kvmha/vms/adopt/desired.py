@@ -256,7 +256,7 @@ def notes(spec: ClusterSpec, vm: Vm, root: Any, *, live: bool) -> list[str]:
     """Return what the domain XML takes from the pillar, from its next start on, and what moves."""
     changes = domain.diff(vm.name, root, adopted_xml(spec, vm, root))
     later = [f"at the next VM start: {change.text()}" for change in changes]
-    if ties := [] if vm.migrate else _ties_to_host(root):
+    if ties := [] if spec.migrates(vm) else _ties_to_host(root):
         later.append(f"{vm.name} restarts when it moves, because it has {' and '.join(ties)}")
     return later + adopt_firmware.notes(spec, vm, root, live=live)
 

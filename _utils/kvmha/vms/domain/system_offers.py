@@ -6,6 +6,7 @@ A record stays while its host is down.
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
@@ -16,7 +17,9 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage import system_answers as answers
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.domain import hardware
-from kvmha.vms.domain.hardware import Offer, Offers
+from kvmha.vms.domain.hardware import Offer, Offers, Swtpm
+from kvmha.vms.firmware.system import swtpm_id
+from kvmha.vms.libvirt.migration_blockers import shared_tpm, version_in
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.schema import Vm
 
@@ -36,7 +39,18 @@ def ask(runner: Runner) -> Offer:
     for kind in ("kvm", "qemu"):
         with suppress(KvmhaError):
             by_hypervisor[kind] = virsh("domcapabilities", "--arch", "x86_64", "--virttype", kind)
-    return hardware.offer(capabilities, by_hypervisor)
+    return replace(hardware.offer(capabilities, by_hypervisor), swtpm=_swtpm(runner))
+
+
+def _swtpm(runner: Runner) -> Swtpm | None:
+    """Return None if swtpm is missing or broken, which must not hold up VMs without a TPM."""
+    try:
+        swtpm, libvirt = (
+            version_in(runner.run([name, "--version"]).stdout) for name in ("swtpm", "virsh")
+        )
+        return Swtpm(swtpm_id(), shared_tpm(libvirt=libvirt, swtpm=swtpm))
+    except KvmhaError:
+        return None
 
 
 def record(runner: Runner, spec: ClusterSpec, node: str) -> None:

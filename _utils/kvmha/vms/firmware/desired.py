@@ -96,7 +96,7 @@ def plan(spec: ClusterSpec, vm: Vm, state: Wanted, here: Observed) -> Plan:
         changes.append(Change(Action.CREATE, f"{address}:tpm", None, link))
     if here.tpm and here.tpm_runs:
         impact.append(f"the TPM of {vm.name} pauses briefly, and then writes to the VM's folder")
-        if vm.migrate:
+        if spec.migrates(vm):
             impact.append(
                 f"{vm.name} cannot migrate live until its next start: {restart_command(vm.name)}"
             )
@@ -105,7 +105,7 @@ def plan(spec: ClusterSpec, vm: Vm, state: Wanted, here: Observed) -> Plan:
             f"state that {vm.name} does not use now is kept in {folder}/found; its next start "
             "takes the newest, unless the folder has such state already"
         )
-    if vm.migrate and len(set(here.swtpm_ids)) > 1:
+    if spec.migrates(vm) and len(set(here.swtpm_ids)) > 1:
         notes.append(
             f"{vm.name} can start here, but not migrate to here: its TPM belongs to user id "
             f"{here.swtpm_ids[0]}, and swtpm runs as {here.swtpm_ids[1]}: see {HOW_TO}#user-ids"

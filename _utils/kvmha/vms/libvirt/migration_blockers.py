@@ -6,6 +6,7 @@ migrate_add_blocker in QEMU.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -43,7 +44,7 @@ _UP_TO_QEMU = (
     " | cpu[@migratable='off'] | *[local-name()='commandline' or local-name()='override']"
 )
 _SHARED_TPM = {"libvirt": (8, 10), "swtpm": (0, 8)}
-TPM_NEEDS = "libvirt 8.10, swtpm 0.8 and one user id for swtpm on all hosts"
+TPM_NEEDS = "libvirt 8.10, swtpm 0.8 and one user id for swtpm"
 
 
 def certain(root: Any) -> list[str]:
@@ -71,6 +72,12 @@ def shared_tpm(**versions: Version) -> str:
         if versions[name] < since
     ]
     return f"a TPM with its state on shared storage needs {' and '.join(old)}" if old else ""
+
+
+def version_in(output: str) -> Version:
+    """Return the version that a program has printed for ``--version``."""
+    number = re.search(r"\d+(\.\d+)+", output)
+    return tuple(map(int, number[0].split("."))) if number else (0,)
 
 
 def _dotted(version: Version) -> str:

@@ -31,14 +31,19 @@ _STATIC_LABEL = "seclabel[@type='static' or @type='none'][not(@model != 'selinux
 
 
 def resolved(spec: ClusterSpec) -> ClusterSpec:
-    """Return the valid ``spec`` with a value for each ``migrate``."""
+    """Return the valid ``spec`` with a value for each ``migrate``.
+
+    A VM with a TPM counts as restarting until ``on_this_host`` has read its XML.
+    """
     unset = [vm for vm in spec.vms if vm.migrate is None and not _lack_of_transport(spec)]
     own = _configured_in_cib(spec)
     able = [vm for vm in unset if f"vm-{vm.name}" not in own and not _own_obstacle(spec, vm)]
     live = frozenset(vm.name for vm in able)
     with_tpm = frozenset(vm.name for vm in able if _has_tpm(spec, vm))
     vms = tuple(replace(vm, migrate=vm.migrate or vm.name in live) for vm in spec.vms)
-    return replace(spec, vms=vms, migrate_by_default=live, tpm_vms=with_tpm)
+    return replace(
+        spec, vms=vms, migrate_by_default=live, tpm_vms=with_tpm, restarting_vms=with_tpm
+    )
 
 
 def obstacle(spec: ClusterSpec, vm: Vm) -> str:
@@ -49,7 +54,9 @@ def obstacle(spec: ClusterSpec, vm: Vm) -> str:
     if host := spec.only_host(vm):
         return f"it is pinned to {host}"
     if vm.name in spec.tpm_vms:
-        return f"its TPM migrates only if it was created with {migration_blockers.TPM_NEEDS}"
+        return (
+            f"its TPM migrates only if the hosts had {migration_blockers.TPM_NEEDS} at its creation"
+        )
     if vm.migrate:
         return ""
     if f"vm-{vm.name}" in _configured_in_cib(spec):

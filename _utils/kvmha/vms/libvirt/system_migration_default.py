@@ -1,4 +1,4 @@
-"""The exception to migration by default that only a host can see: a dynamic label on GFS2."""
+"""Exceptions to migration by default that only a host sees: a TPM, a dynamic label on GFS2."""
 
 from __future__ import annotations
 
@@ -12,30 +12,38 @@ from kvmha.host.system_homes import wanted
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain import tpm_migration
 from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.migration_default import has_fixed_label, needs_label
 
 _LOOK_SECONDS = 10.0
-_RESTARTING = "//primitive[meta_attributes/nvpair[@name='allow-migrate'][@value='false']]/@id"
+_SETTING = "string(//primitive[@id=$id]/meta_attributes/nvpair[@name='allow-migrate']/@value)"
 
 
 def on_this_host(spec: ClusterSpec) -> ClusterSpec:
-    """Return the ``housed`` cluster with its ``restarting_vms``. Reads nothing without SELinux.
+    """Return the ``housed`` cluster with its ``restarting_vms``.
 
-    A VM whose XML cannot be read keeps the setting of its resource. A new one will get a label.
+    A VM whose XML cannot be read keeps the setting of its resource. A new one will get a label, but
+    its TPM is not decided yet.
     """
-    names = spec.migrate_by_default if selinux.is_enabled() else ()
-    vms = [vm for vm in spec.vms if vm.name in names and needs_label(spec, wanted(spec, vm))]
-    if not vms:
+    confined = spec.migrate_by_default if selinux.is_enabled() else ()
+    looks = {}
+    for vm in spec.vms:
+        label = vm.name in confined and needs_label(spec, wanted(spec, vm))
+        if (tpm := vm.name in spec.tpm_vms) or label:
+            path = f"{spec.folder_of(vm)}/{vm.name}.xml"
+            looks[vm.name] = partial(_restarts, path, label=label, tpm=tpm)
+    if not looks and not spec.restarting_vms:
         return spec
-    paths = {vm.name: f"{spec.folder_of(vm)}/{vm.name}.xml" for vm in vms}
-    looks = {name: partial(_is_dynamic, path) for name, path in paths.items()}
     seen, unread = at_once(looks, _LOOK_SECONDS)
     if unread:
-        before = cib.parse(host.cib() or cib.EMPTY).xpath(_RESTARTING)
-        seen |= {name: f"vm-{name}" in before for name in unread}
+        root = cib.parse(host.cib() or cib.EMPTY)
+        for name in unread:
+            setting = root.xpath(_SETTING, id=f"vm-{name}")
+            seen[name] = setting == "false" if setting else name in spec.tpm_vms
     return replace(spec, restarting_vms=frozenset(filter(seen.get, seen)))
 
 
-def _is_dynamic(path: str) -> bool:
-    return not has_fixed_label(domain.parse(files.read(path) or "", where=path))
+def _restarts(path: str, *, label: bool, tpm: bool) -> bool:
+    root = domain.parse(files.read(path) or "", where=path)
+    return (label and not has_fixed_label(root)) or (tpm and not tpm_migration.is_chosen(root))

@@ -1,0 +1,37 @@
+"""VMs that have only one host, in the CIB. See ADR 104."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kvmha.pacemaker.schema import Constraint
+from kvmha.pacemaker.schema_parts import Condition, Rule
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.vms.schema import Vm
+
+_RULES = (
+    "configuration/constraints/rsc_location"
+    "[@id = concat('location-', @rsc, '-pinned-', rule/expression/@value)]"
+)
+
+
+def banned(spec: ClusterSpec, vm: Vm) -> list[str]:
+    """Return the nodes that ``vm`` never runs on, also while ``spec`` is being validated."""
+    if vm.pinned_to:
+        return [node.name for node in spec.nodes if node.name != vm.pinned_to]
+    return list(vm.avoid)
+
+
+def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
+    """Return the rule that also bans a pinned VM from a node that has only just joined."""
+    if not (host := spec.only_host(vm)):
+        return []
+    elsewhere = Condition(attribute="#uname", operation="ne", value=host)
+    rule, resource = Rule(score="-INFINITY", conditions=(elsewhere,)), f"vm-{vm.name}"
+    identity = f"location-{resource}-pinned-{host}"
+    return [Constraint(kind="location", id=identity, rsc=resource, rules=(rule,))]
+
+
+def deployed(root: Any) -> dict[str, str]:
+    """Return the resources that the CIB ``root`` pins, each with its node."""
+    return {it.get("rsc"): it.find("rule/expression").get("value") for it in root.xpath(_RULES)}

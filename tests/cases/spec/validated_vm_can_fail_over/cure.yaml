@@ -1,0 +1,1 @@
+validate.vm: ap1
