@@ -137,7 +137,6 @@ class Cluster:
 
     def heal(self):
         self._happens("heal")
-        self.banned.clear()
         self.done.append("heal")
         if self.fencing and self.cuts == set(permutations(self.names, 2)):
             self._merges()
@@ -145,6 +144,7 @@ class Cluster:
             self.cuts.clear()
             self.stuck.clear()
             self.sick.clear()
+            self.banned.clear()
         if "healing resets" in self.wrong and self.done.count("heal") == 1:
             self.ends_later[self.names[-1]] = self.time + (STORAGE_LOSS if self.hung else 0)
         for host in self.hosts.values():
