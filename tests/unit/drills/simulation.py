@@ -144,6 +144,7 @@ class Cluster:
             self.cuts.clear()
             self.stuck.clear()
             self.sick.clear()
+            self.banned.clear()
         if "healing resets" in self.wrong and self.done.count("heal") == 1:
             self.ends_later[self.names[-1]] = self.time + (STORAGE_LOSS if self.hung else 0)
         for host in self.hosts.values():
