@@ -23,42 +23,45 @@ __virtual__ = virtual(globals())
 
 @as_promised(globals())
 @reporting_errors
-def validate_pillar(*paths: str) -> dict[str, Any] | str:
-    """Check pillar files and return all errors, without contacting a node.
+def validate_pillar(*paths: str, **options: Any) -> dict[str, Any] | str:
+    """Check the pillar, and show which failures the cluster survives. No node is contacted.
 
-    Errors have the form ``FILE:LINE:COLUMN: PLACE: ...`` and make the command exit with 1.
+    Errors make the command exit with 1. In a file, they begin with ``FILE:LINE:COLUMN``.
     ``warnings`` lists values that are valid but probably unintended, such as ``/dev/sdb``. If
     the master has cached the nodes' grains, features that their platform lacks are errors too.
     Changes nothing.
 
-    :param str paths: SLS or YAML files on the master with the key ``kvmha``, including exports.
-        Files with Jinja are rejected, because their content depends on the minion.
+    :param str paths: SLS or YAML files without Jinja: the files of one pillar, or one file for
+        each cluster or export. Default: the pillar as the master renders it.
+    :param options: ``minion=ID`` checks the rendered pillar of that node.
 
     CLI Example:
 
     .. code-block:: bash
 
+        salt-run kvmha.validate_pillar
         salt-run kvmha.validate_pillar /srv/pillar/kvmha.sls
         salt-run kvmha.validate_pillar /srv/pillar/clusters/*.sls
     """
+    from kvmha.first_pillar import system_check
     from kvmha.pillar import system as pillar
 
     keep_quiet(__opts__)
     try:
-        names = [own_path(__opts__, str(path)) for path in paths]
+        minion = _minion(options, paths)
+        if paths:
+            names = [own_path(__opts__, str(path)) for path in paths]
+            findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
+        else:
+            findings = pillar.rendered_findings(*_rendered(minion), _grains)
     except KvmhaError as error:
-        return exit_status(__context__, False) | {"valid": False, "problems": [str(error)]}
-    findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
-    if not paths:
-        findings["problems"] = ["no file specified (hint: salt-run kvmha.validate_pillar FILE...)"]
-    valid = not findings["problems"]
+        findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
+    answer = system_check.answer(findings)
+    status = exit_status(__context__, answer["valid"])
     if not is_for_people(__opts__, "validate_pillar"):
-        return exit_status(__context__, valid) | {"valid": valid} | findings
-    warnings = [f"warning: {line}" for line in findings["warnings"]]
-    if valid:
-        return "\n".join([*warnings, f"No errors in {', '.join(names)}."])
-    answer = exit_status(__context__, False) | {"problems": [*warnings, *findings["problems"]]}
-    return dict(for_people(answer, __opts__))
+        return answer
+    text = system_check.text(answer)
+    return text if answer["valid"] else dict(for_people(status | {"text": text}, __opts__))
 
 
 @typed
@@ -80,6 +83,31 @@ def schema(path: str = "") -> dict[str, Any]:
     except (KvmhaError, OSError) as error:
         return exit_status(__context__, False) | {"problems": [str(error)]}
     return exit_status(__context__, True) | {"written": path}
+
+
+def _minion(options: Mapping[str, Any], paths: Sequence[str]) -> str:
+    """Return the argument ``minion``, which Salt 3006 would not see after ``*paths``."""
+    for name in options:
+        if name != "minion" and not name.startswith("__"):
+            hint = "name files without a keyword, or a node as minion=ID"
+            raise KvmhaError(f"{name} is not an argument of kvmha.validate_pillar", hint=hint)
+    if paths and options.get("minion"):
+        raise KvmhaError("minion= does not apply to files", hint="remove minion=, or the files")
+    return str(options.get("minion") or "")
+
+
+def _rendered(minion: str) -> tuple[str, Mapping[str, Any]]:
+    """Return a name for the pillar that a deployment would use, and that pillar."""
+    from kvmha.salt_adapter.system_salt_master import Master
+    from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
+
+    master = Master.load(__opts__, minion)
+    if DOCUMENT in master.pillar:
+        return f"the pillar of {minion or 'the nodes'}", {"kvmha": master.pillar[DOCUMENT]}
+    if not master.pillar.keys() & {"kvmha", "_errors"}:
+        hint = "add it to the pillar's top file, or name a file, or a node as minion=ID"
+        raise KvmhaError(f"the master ({master.opts['id']}) has no pillar kvmha", hint=hint)
+    return f"the pillar of {master.opts['id']}", master.pillar
 
 
 def _grains(minions: Sequence[str]) -> Mapping[str, Mapping[str, Any]]:

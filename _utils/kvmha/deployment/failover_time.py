@@ -58,6 +58,12 @@ def expected(spec: ClusterSpec) -> FailoverTime | None:
     return max(times, key=lambda time: time.seconds, default=None)
 
 
+def levels_of(spec: ClusterSpec, node: str) -> list[tuple[str, ...]]:
+    """Return the devices of each fencing level of ``node``, in the order of their use."""
+    own = (level for level in spec.fencing.levels if node in level.nodes or not level.nodes)
+    return [level.devices for level in sorted(own, key=lambda level: level.level)]
+
+
 def is_affected(changes: Iterable[Change]) -> bool:
     """Return True if one of ``changes`` sets something that the time depends on."""
     return any(_decides(change.at) for change in changes)
@@ -87,8 +93,7 @@ def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
         costs[SBD] = (times.delay_max, times.msgwait or times.watchdog_fencing)
     if not costs:
         return None
-    own = (level for level in fencing.levels if node in level.nodes or not level.nodes)
-    levels = [level.devices for level in sorted(own, key=lambda level: level.level)]
+    levels = levels_of(spec, node)
     # Without levels, Pacemaker may choose any device.
     first, *others = levels or [(max(costs, key=lambda name: sum(costs[name])),)]
 

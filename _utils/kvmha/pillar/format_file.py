@@ -34,14 +34,14 @@ _WORD = re.compile(r"\b(alias|anchor|tag|handle) '[^']*'")
 
 @dataclass(frozen=True)
 class Finding:
-    """A mistake in a file; lines and columns count from 1."""
+    """A mistake in a file; lines and columns count from 1. Line 0 is the file as a whole."""
 
     line: int
     column: int
     problem: Problem
 
     def __str__(self) -> str:
-        return f"{self.line}:{self.column}: {self.problem}"
+        return f"{self.line}:{self.column}: {self.problem}" if self.line else f" {self.problem}"
 
 
 def unrendered(text: str) -> Finding | None:
@@ -51,7 +51,7 @@ def unrendered(text: str) -> Finding | None:
     """
     shebang = _SHEBANG.match(text)
     renderers = shebang.group(1).split("|") if shebang else ["jinja", "yaml"]
-    hint = "check the rendered pillar: salt-run pillar.show_pillar MINION --out=yaml > FILE"
+    hint = "check the rendered pillar on the master: salt-run kvmha.validate_pillar"
     if renderers[-1] not in ("yaml", "json") or set(renderers) - {"jinja", "yaml", "json"}:
         message = f"uses the renderer {'|'.join(renderers)}; only YAML can be checked"
         return Finding(1, 1, Problem("file", message, hint, "NOT_YAML"))
@@ -137,7 +137,12 @@ def located(root: Any, problems: Iterable[Problem]) -> list[Finding]:
     A place that is not in the file, such as that of a missing key, has the line of the
     nearest one above it.
     """
-    return [Finding(*position(_deepest(root, problem.place)), problem) for problem in problems]
+    return [Finding(*position(_deepest(root, problem.place)[0]), problem) for problem in problems]
+
+
+def unmatched(root: Any, place: str) -> str:
+    """Return the end of ``place`` that is not in the file."""
+    return _deepest(root, place)[1]
 
 
 def repeated_keys(root: Any) -> Iterator[Finding]:
@@ -172,13 +177,13 @@ def _repeated(node: Any, place: str) -> Iterator[Finding]:
             yield Finding(line, column, Problem(where, message, hint, "KEY_REPEATED"))
 
 
-def _deepest(root: Any, place: str) -> Any:
-    """Return the node that marks ``place``, the key of a mapping or the item of a list."""
+def _deepest(root: Any, place: str) -> tuple[Any, str]:
+    """Return the key or list item that is nearest to ``place``, and the rest of ``place``."""
     marker, node = root, root
     rest = place if place == KEY else f"{KEY}.{place}"
     while rest and node is not None:
         marker, node, rest = _step(node, rest, marker)
-    return marker
+    return marker, rest
 
 
 def _step(node: Any, rest: str, marker: Any) -> tuple[Any, Any, str]:

@@ -4,59 +4,87 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 import yaml
 
 from kvmha.core import files, limits, saved_text
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
+from kvmha.core.secrets import without_values
 from kvmha.host import desired_packages, platforms
-from kvmha.pillar import doubts, inline_secrets, load, load_part
+from kvmha.pillar import doubts, inline_secrets, load, load_part, merging
 from kvmha.pillar import format_file as pillar_file
-from kvmha.pillar.format_file import Finding
+from kvmha.pillar.document import own_document, secrets_of
+from kvmha.pillar.format_file import KEY, Finding
+from kvmha.pillar.format_yaml import SafeLoader
+from kvmha.pillar.merging import PillarFile
 from kvmha.pillar.numbers import reread
 from kvmha.pillar.warnings import warnings
 from kvmha.schema import extent
 from kvmha.schema.fields import fields_of
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import ClusterPart, is_part
+from kvmha.spec.part import is_part
 
 # What Salt says of a file that it cannot read. The rest would quote it, or sends to the log.
 _UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)
-_LENIENT = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+_COMPANIONS = ("kvmha_secrets", "include")  # a file with these needs no key kvmha beside others
+_INCOMPLETE = Problem(
+    KEY,
+    "is only a part of a pillar",
+    "name all files of one cluster, and no others; on the master: salt-run kvmha.validate_pillar",
+    "MISSING",
+)
+_INCLUDES = Problem(
+    "file", "includes other files, which were not checked", _INCOMPLETE.hint, "BESIDE"
+)
 Grains = Callable[[Sequence[str]], Mapping[str, Mapping[str, Any]]]
 
 
-@dataclass(frozen=True)
-class _Checked:
-    """What a file says, None where it has mistakes, and lines for a person."""
+class Findings(TypedDict):
+    """The sources that were ``checked``, lines for people, and the valid clusters by source."""
 
-    spec: ClusterSpec | ClusterPart | None
+    checked: list[str]
     problems: list[str]
-    warnings: list[str] = field(default_factory=list)
+    warnings: list[str]
+    clusters: dict[str, ClusterSpec]
 
 
-def findings(
-    paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains
-) -> dict[str, dict[str, Any] | list[str]]:
-    """Return the ``problems`` and ``warnings`` of all files, and their ``clusters`` by path.
+def findings(paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains) -> Findings:
+    """Check the files of one pillar together, or those of several clusters one by one.
 
-    ``loader`` is Salt's own: what it reads is what Salt sees. ``grains`` returns those of minions,
-    by id, as far as they are known.
+    ``loader`` reads YAML as Salt does. ``grains`` returns those of minions, by id, if known.
     """
-    read = {path: _check_file(path, loader, grains) for path in paths}
-    clusters = {
-        path: file.spec for path, file in read.items() if isinstance(file.spec, ClusterSpec)
-    }
+    read = [_read_file(path, loader) for path in dict.fromkeys(paths)]
+    clusters = {}
+    for group in _groups(read, grains):
+        if spec := _check_group(group, grains):
+            clusters[next((it for it in group if it.has("cluster")), group[0]).path] = spec
     return {
-        "problems": [line for file in read.values() for line in file.problems],
-        "warnings": [line for file in read.values() for line in file.warnings],
-        "clusters": {
-            path: {"cluster": spec.cluster.name, "nodes": [node.name for node in spec.nodes]}
-            for path, spec in clusters.items()
-        },
+        "checked": [file.path for file in read],
+        "problems": [line for file in read for line in _lines(file.path, file.problems)],
+        "warnings": [line for file in read for line in _lines(file.path, file.warnings)],
+        "clusters": clusters,
+    }
+
+
+def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) -> Findings:
+    """Check a ``pillar`` that Salt has rendered. No line quotes one of its secrets."""
+    if errors := pillar.get("_errors"):
+        hint = "Salt has written the cause to the master's log"
+        causes = (_UNREAD.sub(r"Salt cannot render the SLS \1", str(error)) for error in errors)
+        spec, problems = None, [Problem(source, cause.split("\n")[0], hint) for cause in causes]
+        remarks: list[Problem] = []
+    else:
+        spec, problems, remarks = _check_document(own_document(pillar), grains)
+        remarks += pillar_file.beside(pillar, dict(fields_of(ClusterSpec)))
+    hidden = frozenset(secrets_of(pillar).values())
+    return {
+        "checked": [source],
+        "problems": [without_values(str(problem), hidden) for problem in problems],
+        "warnings": [without_values(str(remark), hidden) for remark in remarks],
+        "clusters": {source: spec} if spec and not problems else {},
     }
 
 
@@ -77,19 +105,22 @@ def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
     return f"{line[: named.start()]}Salt cannot read {name} (hint: {hint})"
 
 
-def _check_file(path: str, loader: type[yaml.SafeLoader], grains: Grains) -> _Checked:
+def _read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
     try:
         with Path(path).open("rb") as stream:
             text = saved_text.utf8(files.content(stream, path, limits.PILLAR), path)
     except OSError as error:
-        return _Checked(None, [f"{path}: {error.strerror}"])
+        stopper = Finding(0, 0, Problem("", str(error.strerror)))
     except saved_text.NotText as error:
-        return _Checked(None, _lines(path, [pillar_file.no_text(error)]))
+        stopper = pillar_file.no_text(error)
     except KvmhaError as error:
-        problem = Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE")
-        return _Checked(None, _lines(path, [Finding(1, 1, problem)]))
-    spec, problems, remarks = _read_document(text, loader, grains)
-    return _Checked(None if problems else spec, _lines(path, problems), _lines(path, remarks))
+        stopper = Finding(1, 1, Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE"))
+    else:
+        parsed = pillar_file.unrendered(text) or _parse(path, text, loader)
+        if isinstance(parsed, PillarFile):
+            return parsed
+        stopper = parsed
+    return PillarFile(path, problems=[stopper])
 
 
 def _lines(path: str, findings: Iterable[Finding]) -> list[str]:
@@ -98,48 +129,97 @@ def _lines(path: str, findings: Iterable[Finding]) -> list[str]:
     return [f"{path}:{finding}" for finding in ordered]
 
 
-def _read_document(
-    text: str, loader: type[yaml.SafeLoader], grains: Grains
-) -> tuple[ClusterSpec | ClusterPart | None, list[Finding], list[Finding]]:
-    """Return what ``text`` says, its mistakes, and what is probably not meant."""
-    stopper = pillar_file.unrendered(text)
-    if stopper:
-        return None, [stopper], []
+def _parse(path: str, text: str, loader: type[yaml.SafeLoader]) -> PillarFile | Finding:
+    """Return the file with the mistakes in its YAML, or the one that keeps it from being read."""
     try:
         if excess := extent.first_excess(yaml.parse(text, loader)):
-            return None, [Finding(*pillar_file.position(excess[0]), excess[1])], []
+            return Finding(*pillar_file.position(excess[0]), excess[1])
         root = yaml.compose(text, loader)
         repeated = list(pillar_file.repeated_keys(root))
         # Salt's own reader sees what Salt sees, but stops at a key that stands there twice.
-        document = yaml.load(text, _LENIENT if repeated else loader)
+        pillar = yaml.load(text, SafeLoader if repeated else loader)
     except yaml.YAMLError as error:
-        return None, [pillar_file.not_yaml(error, text)], []
+        return pillar_file.not_yaml(error, text)
     except (RecursionError, AttributeError, KeyError, ValueError) as error:
-        return None, [pillar_file.beyond_python(error, text)], []
-    stopper = pillar_file.without_key(root)
-    if stopper:
-        return None, [stopper, *repeated], []
-    return _check_document(root, document[pillar_file.KEY], repeated, grains)
+        return pillar_file.beyond_python(error, text)
+    is_companion = isinstance(pillar, Mapping) and pillar.keys() & _COMPANIONS
+    if not is_companion and (missing := pillar_file.without_key(root)):
+        return PillarFile(path, problems=[missing, *repeated])
+    unquoted, doubtful = reread(root)
+    misplaced = pillar_file.misplaced(root, dict(fields_of(ClusterSpec)))
+    return PillarFile(path, root, pillar, [*repeated, *unquoted], [*misplaced, *doubtful])
+
+
+def _groups(read: Sequence[PillarFile], grains: Grains) -> list[list[PillarFile]]:
+    """Return the files by pillar, and add a finding to those that belong to none."""
+    readable = [file for file in read if file.root is not None]
+    ours = [file for file in readable if KEY in file.pillar]
+    if len(read) == 1 and "include" in read[0].pillar:
+        read[0].warnings.append(Finding(1, 1, _INCLUDES))
+    if not ours and len(readable) == len(read):
+        for file in readable:
+            file.problems += filter(None, [pillar_file.without_key(file.root)])
+    if not merging.are_one_pillar(ours):
+        return _independent(ours)
+    together = merging.in_salt_order(ours)
+    if len(readable) < len(read) and not all(file.is_complete for file in ours):
+        return []  # the unreadable file may have all that the others lack
+    if len(ours) > 1 and (conflicts := _conflicts(together, grains)):
+        for file, finding in (merging.source(together, problem) for problem in conflicts):
+            file.warnings.append(finding)
+        return _independent(ours)
+    return [together]
+
+
+def _independent(ours: Sequence[PillarFile]) -> list[list[PillarFile]]:
+    groups = []
+    for file in ours:
+        if file.is_complete or file.has("cluster") or file.has("nodes"):
+            groups.append([file])
+        else:
+            file.problems += pillar_file.located(file.root, [_INCOMPLETE])
+    return groups
+
+
+def _conflicts(group: Sequence[PillarFile], grains: Grains) -> list[Problem]:
+    """Return the problems of merging files that are valid alone, like a cluster and an export."""
+    if any(_check_document(file.pillar[KEY], grains)[1] for file in group):
+        return []
+    problems = _check_document(merging.merge(group)[0], grains)[1]
+    return [replace(it, message=f"if these files are one pillar: {it.message}") for it in problems]
+
+
+def _check_group(group: Sequence[PillarFile], grains: Grains) -> ClusterSpec | None:
+    """Add the findings of the merged document to its files; return its cluster if it is valid."""
+    try:
+        for file in group:
+            extent.check(file.pillar[KEY])  # before merging follows its aliases
+    except InvalidInput as error:
+        file.problems += pillar_file.located(file.root, error.problems)
+        return None
+    document, lost = merging.merge(group)
+    spec, problems, remarks = _check_document(document, grains)
+    for file, finding in (merging.source(group, problem) for problem in problems):
+        file.problems.append(finding)
+    for file, finding in (merging.source(group, remark) for remark in (*lost, *remarks)):
+        file.warnings.append(finding)
+    return None if any(file.problems for file in group) else spec
 
 
 def _check_document(
-    root: Any, data: Any, repeated: list[Finding], grains: Grains
-) -> tuple[ClusterSpec | ClusterPart | None, list[Finding], list[Finding]]:
-    """Return the same for ``data``, which stands below ``kvmha`` in the tree ``root``."""
-    misplaced = list(pillar_file.misplaced(root, dict(fields_of(ClusterSpec))))
-    unquoted, doubtful = reread(root)
-    misplaced += doubtful
-    problems, remarks = [*repeated, *unquoted], []
+    data: Any, grains: Grains
+) -> tuple[ClusterSpec | None, list[Problem], list[Problem]]:
+    """Return the cluster in ``data``, if it has one, and its errors and warnings."""
+    remarks = []
     try:
         remarks = doubts(data)
         spec = load_part(data) if is_part(data) else load(data)
     except InvalidInput as error:
-        problems += pillar_file.located(root, error.problems)
-        return None, problems, [*misplaced, *pillar_file.located(root, remarks)]
-    if isinstance(spec, ClusterSpec):
-        remarks += [*warnings(spec), *inline_secrets.warnings(spec)]
-        problems += pillar_file.located(root, _unavailable(spec, grains))
-    return spec, problems, [*misplaced, *pillar_file.located(root, remarks)]
+        return None, list(error.problems), remarks
+    if not isinstance(spec, ClusterSpec):
+        return None, [], remarks
+    remarks += [*warnings(spec), *inline_secrets.warnings(spec)]
+    return spec, _unavailable(spec, grains), remarks
 
 
 def _unavailable(spec: ClusterSpec, grains: Grains) -> list[Problem]:

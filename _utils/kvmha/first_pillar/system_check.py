@@ -1,0 +1,59 @@
+"""``kvmha check``: the errors of a pillar, and its consequences. Needs no Salt and no host."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict
+from typing import Any
+
+from kvmha.core import printable
+from kvmha.first_pillar.assessment import Assessment, assess
+from kvmha.pillar import system as pillar
+from kvmha.pillar.format_yaml import PillarLoader
+
+_WARNINGS_OF_A_KIND = 3
+
+
+def check_files(paths: Sequence[str]) -> dict[str, Any]:
+    """Return the ``answer`` for pillar files, without any knowledge of the hosts."""
+    return answer(pillar.findings(paths, PillarLoader, lambda _minions: {}))
+
+
+def answer(findings: pillar.Findings) -> dict[str, Any]:
+    """Return ``findings`` as plain data, with an assessment of each valid cluster."""
+    clusters = findings["clusters"]
+    return {
+        "retcode": 1 if findings["problems"] else 0,
+        "valid": not findings["problems"],
+        **findings,
+        "clusters": {
+            source: {"cluster": spec.cluster.name, "nodes": [node.name for node in spec.nodes]}
+            for source, spec in clusters.items()
+        },
+        "assessments": {source: asdict(assess(spec)) for source, spec in clusters.items()},
+    }
+
+
+def text(answer: Mapping[str, Any]) -> str:
+    """Return an ``answer`` for people: its errors, or else the consequences."""
+    lines = _folded(answer["warnings"])
+    if answer["problems"]:
+        return printable.text("\n".join([*lines, *answer["problems"]]))
+    lines.append(f"No errors in {', '.join(answer['checked'])}.")
+    for source, assessment in answer["assessments"].items():
+        title = f"{source}: " if len(answer["assessments"]) > 1 else ""
+        lines += ["", title + Assessment(**assessment).text()]
+    return printable.text("\n".join(lines))
+
+
+def _folded(warnings: Sequence[str]) -> list[str]:
+    """Return the first warnings of each code, and a count of the others."""
+    by_code: dict[str, list[str]] = {}
+    for warning in warnings:
+        by_code.setdefault(warning.rpartition(" ")[2], []).append(warning)
+    lines = []
+    for code, alike in by_code.items():
+        lines += alike[:_WARNINGS_OF_A_KIND]
+        if others := alike[_WARNINGS_OF_A_KIND:]:
+            lines.append(f"{len(others)} more of this kind are in the JSON output {code}")
+    return [f"warning: {line}" for line in lines]

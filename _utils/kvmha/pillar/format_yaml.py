@@ -1,0 +1,39 @@
+"""Salt's dialect of YAML, for machines without Salt. A contract test compares the two."""
+
+from __future__ import annotations
+
+import re
+
+import yaml
+from yaml.constructor import ConstructorError
+
+_TAG = "tag:yaml.org,2002:"
+_LEADING_ZEROS = re.compile(r"\A0+(?=[\d_])")
+SafeLoader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+
+
+class PillarLoader(SafeLoader):  # type: ignore[misc,valid-type]
+    """Dates stay text, ``010`` is ten, and two merged mappings may not set the same key."""
+
+    def construct_decimal(self, node: yaml.ScalarNode) -> int:
+        """Return an integer, which a leading zero does not make octal."""
+        node.value = _LEADING_ZEROS.sub("", node.value)
+        return int(self.construct_yaml_int(node))
+
+    def flatten_mapping(self, node: yaml.MappingNode) -> None:
+        """Replace the key ``<<`` with the pairs that it merges."""
+        own = [pair for pair in node.value if pair[0].tag != f"{_TAG}merge"]
+        super().flatten_mapping(node)
+        names = [key.value for key, _ in own]
+        merged = {}
+        for key, value in node.value[: len(node.value) - len(own)]:
+            if str(key.value) in merged:
+                problem = f"the key '{key.value}' is merged twice"
+                raise ConstructorError(problem=problem, problem_mark=key.start_mark)
+            if key.value not in names:
+                merged[str(key.value)] = (key, value)
+        node.value = [*merged.values(), *own]
+
+
+PillarLoader.add_constructor(f"{_TAG}int", PillarLoader.construct_decimal)
+PillarLoader.add_constructor(f"{_TAG}timestamp", PillarLoader.construct_scalar)

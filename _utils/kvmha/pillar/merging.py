@@ -1,0 +1,78 @@
+"""A pillar in several files: which files belong together, and how Salt merges them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from kvmha.core.errors import Problem
+from kvmha.pillar.format_file import KEY, Finding, located, unmatched
+from kvmha.schema.fields import fields_of
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.part import is_part
+
+
+@dataclass
+class PillarFile:
+    """A file with its findings so far. ``root`` is its YAML tree, None if it cannot be read."""
+
+    path: str
+    root: Any = None
+    pillar: Mapping[str, Any] = field(default_factory=dict)
+    problems: list[Finding] = field(default_factory=list)
+    warnings: list[Finding] = field(default_factory=list)
+
+    def has(self, key: str) -> bool:
+        """Return True if the file sets ``key`` directly below ``kvmha``."""
+        return isinstance(self.pillar.get(KEY), Mapping) and key in self.pillar[KEY]
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether it can be checked alone: it has all required keys, or is an export."""
+        required = (name for name, meta in fields_of(ClusterSpec) if meta.required)
+        return all(map(self.has, required)) or is_part(self.pillar.get(KEY))
+
+
+def are_one_pillar(files: Sequence[PillarFile]) -> bool:
+    """Return True unless ``files`` describe several clusters, or are all exports."""
+    if all(is_part(file.pillar[KEY]) for file in files):
+        return False
+    return all(sum(file.has(key) for file in files) <= 1 for key in ("cluster", "nodes"))
+
+
+def in_salt_order(files: Sequence[PillarFile]) -> list[PillarFile]:
+    """Return ``files`` in the order of merging: a file overrides those that it includes."""
+    return sorted(files, key=lambda file: "include" in file.pillar)
+
+
+def merge(files: Sequence[PillarFile]) -> tuple[Any, list[Problem]]:
+    """Return the document as Salt merges it by default, and a warning for each lost list."""
+    document: Any = None
+    warnings: list[Problem] = []
+    for file in files:
+        warnings += _lost_lists(document, file.pillar[KEY], "")
+        document = _merged(document, file.pillar[KEY])
+    return document, warnings
+
+
+def source(files: Sequence[PillarFile], problem: Problem) -> tuple[PillarFile, Finding]:
+    """Return the file whose value has caused ``problem`` in the merged document, and the line."""
+    place = problem.place.partition("[")[0]  # a list comes from one file
+    file = min(reversed(files), key=lambda file: len(unmatched(file.root, place)))
+    return file, located(file.root, [problem])[0]
+
+
+def _merged(earlier: Any, later: Any) -> Any:
+    if not (isinstance(earlier, Mapping) and isinstance(later, Mapping)):
+        return later
+    return {**earlier, **{key: _merged(earlier.get(key), value) for key, value in later.items()}}
+
+
+def _lost_lists(earlier: Any, later: Any, place: str) -> Iterator[Problem]:
+    if isinstance(earlier, Mapping) and isinstance(later, Mapping):
+        for key, value in later.items():
+            yield from _lost_lists(earlier.get(key), value, f"{place}.{key}".lstrip("."))
+    elif isinstance(earlier, list) and earlier and earlier != later:
+        message = "replaces the list of another file, unless the master has pillar_merge_lists"
+        yield Problem(place, message, "keep the whole list in one file", "KEY_REPEATED")
