@@ -21,6 +21,7 @@ _CHOICES = {
     "ext4": "a filesystem with `type: ext4`",
     "fence-agents": "`fencing.devices` with an agent `fence_...`",
     "gfs2": "a filesystem with `type: gfs2`",
+    "https": "a health check over HTTPS",
     "ipmi": "an IPMI fence agent",
     "iscsi": "`storage.iscsi`",
     "lvm": "`storage.volume_groups`",

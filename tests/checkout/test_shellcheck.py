@@ -68,6 +68,12 @@ def test_the_guest_monitor(example, changed, tmp_path, checks):
     assert findings(tmp_path / "monitor") == []
 
 
+def test_the_guest_monitor_for_https(example, changed, tmp_path):
+    spec = load(changed(example("lab"), {"vms[0].monitor.http.url": "https://192.0.2.1/"}))
+    (tmp_path / "monitor").write_text(desired_monitor.script(spec, spec.vms[0]))
+    assert findings(tmp_path / "monitor") == []
+
+
 @pytest.mark.parametrize("name", ["kvmha-boot", "kvmha-network-work"])
 def test_the_services(tmp_path, name):
     (tmp_path / name).write_text(scripts.script(name))

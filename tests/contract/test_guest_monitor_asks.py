@@ -6,6 +6,7 @@ import contextlib
 import http.server
 import os
 import socket
+import ssl
 import subprocess
 import threading
 import time
@@ -34,9 +35,11 @@ class Pages(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def served():
+def served(tls=None):
     """Serve pages on a free port of this host; yield the port."""
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Pages) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield server.server_port
         server.shutdown()
@@ -56,6 +59,17 @@ def listening(*, accept=True):
         yield port
         for filler in fillers:
             filler.close()
+
+
+@pytest.fixture(scope="module")
+def tls(tmp_path_factory):
+    """Return a server's context with a self-signed certificate for another name."""
+    key, certificate = (tmp_path_factory.mktemp("tls") / name for name in ("key", "certificate"))
+    request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=other"]
+    subprocess.run([*request, "-keyout", key, "-out", certificate], check=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate, key)
+    return context
 
 
 @pytest.fixture(autouse=True)
@@ -185,12 +199,27 @@ def test_port_that_never_answers_costs_no_more_than_the_timeout(asked, tmp_path)
         ("/503", "ready", "{url} answers HTTP/1.0 503 Service Unavailable"),
     ],
 )
-def test_page_is_judged_by_status_and_text(asked, path, expect, message):
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_page_is_judged_by_status_and_text(asked, tls, *, scheme, path, expect, message):
     unhurried = 'timeout() { command timeout 120 "${@:2}"; }'  # the last try gets only a second
-    with served() as port:
-        url = f"http://127.0.0.1:{port}{path}"
+    with served(tls if scheme == "https" else None) as port:
+        url = f"{scheme}://127.0.0.1:{port}{path}"
         code, output = asked(unhurried, http={"url": url, "expect": expect})
     assert (code, output) == (int(bool(message)), message.format(url=url))
+
+
+def test_https_ignores_the_hosts_proxy(asked, tls):
+    with served(tls) as port, listening() as proxy:
+        settings = f"export https_proxy=http://127.0.0.1:{proxy} no_proxy= NO_PROXY="
+        assert asked(settings, http={"url": f"https://127.0.0.1:{port}"}, timeout="20s") == (0, "")
+
+
+def test_https_tells_a_silent_guest_from_a_host_without_curl(asked):
+    without_curl = 'timeout() { command timeout "$1" "/nonexistent/$2"; }'
+    with listening() as port:
+        check = {"url": f"https://127.0.0.1:{port}/"}
+        assert asked(http=check) == (1, f"{check['url']} does not respond")
+        assert asked(without_curl, http=check) == (126, "this host cannot run the check")
 
 
 def test_page_of_nobody_does_not_answer(asked):

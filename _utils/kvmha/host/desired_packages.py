@@ -35,6 +35,7 @@ def features(spec: ClusterSpec) -> tuple[str, ...]:
         "ext4": "ext4" in used,
         "exporter": spec.monitoring.exporter,
         "gfs2": "gfs2" in used,
+        "https": any(vm.monitor.http.has_tls for vm in spec.vms if vm.monitor and vm.monitor.http),
         "iscsi": bool(spec.storage.iscsi.targets),
         "iscsi-pool": "iscsi" in pools,
         "logical-pool": "logical" in pools,

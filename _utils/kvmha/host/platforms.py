@@ -64,6 +64,7 @@ _CHOICES = {
     "ext4": ("e2fsprogs",),
     "fence-agents": ("fence-agents",),
     "gfs2": ("gfs2-utils",),
+    "https": ("curl",),
     "ipmi": ("ipmitool",),
     "iscsi": ("open-iscsi",),
     "media": ("xorriso",),

@@ -1,7 +1,7 @@
 """The program that asks a guest whether it works, which VirtualDomain runs at every monitor.
 
 One file for each VM, whole in itself, beside its domain XML: it reaches all nodes at once, and
-nothing has to be installed on them. It is bash, because each fork counts where hosts are busy:
+only HTTPS needs a package on them. It is bash, because each fork counts where hosts are busy:
 a serial line costs one program, a port two.
 """
 
@@ -89,6 +89,25 @@ http() {  # host, port, path, text
     [[ $answer =~ ^HTTP/[0-9.]+\ [123] ]] || return
     why="http://$1:$2$3 answers without $4"
     [[ $answer == *"$4"* ]]
+}
+""",
+    "https": r"""
+https() {  # URL, text. Any certificate passes: a restart of the guest would not renew it.
+    local answer status
+    answer=$(
+        within curl --disable --silent --insecure --noproxy '*' --globoff --http1.1 --include \
+            --no-buffer "$1" 2> /dev/null | head --bytes=65536 | tr --delete '\0'
+        exit "${PIPESTATUS[0]}"
+    )
+    status=$?
+    note_status $status
+    why="$1 does not respond"
+    if ((status == 35)); then why="$1 fails the TLS handshake"; fi
+    [[ $answer == HTTP/* ]] || return
+    why="$1 answers ${answer%%[$'\r\n']*}"
+    [[ $answer =~ ^HTTP/[0-9.]+\ [123] ]] || return
+    why="$1 answers without $2"
+    [[ $answer == *"$2"* ]]
 }
 """,
 }
@@ -194,7 +213,9 @@ def _calls(spec: ClusterSpec, vm: Vm, monitor: Monitor) -> Iterator[list[str]]:
         yield ["agent", vm.name]
     if monitor.tcp:
         yield ["tcp", monitor.tcp.host, str(monitor.tcp.port)]
-    if monitor.http and (place := place_of(monitor.http.url)):
+    if monitor.http and monitor.http.has_tls:
+        yield ["https", monitor.http.url, monitor.http.expect]
+    elif monitor.http and (place := place_of(monitor.http.url)):
         host, port, path_there = place
         yield ["http", host, str(port), path_there, monitor.http.expect]
     if monitor.serial:  # last, since the agent may excuse its failure

@@ -7,7 +7,7 @@ import re
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import field, optional_field, part
 
-_URL = re.compile(r"http://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?")
+_URL = re.compile(r"https?://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?")
 
 
 @vocabulary(frozen=True)
@@ -32,7 +32,9 @@ class HttpProbe:
     """``vms[].monitor.http``: checks that the guest responds to an HTTP request."""
 
     url: str = field(
-        "text", "URL to request. HTTPS is not supported.", example="http://192.168.56.20/health"
+        "text",
+        "URL to request. With HTTPS, the certificate is not verified.",
+        example="http://192.168.56.20/health",
     )
     expect: str = field(
         "text",
@@ -40,6 +42,11 @@ class HttpProbe:
         default="",
         example="ready",
     )
+
+    @property
+    def has_tls(self) -> bool:
+        """Whether the URL is one of HTTPS."""
+        return self.url.startswith("https:")
 
 
 @vocabulary(frozen=True)
@@ -88,7 +95,8 @@ class Watchdog:
 
 
 def place_of(url: str) -> tuple[str, int, str] | None:
-    """Return host, port and path of an address of plain HTTP, None for anything else."""
+    """Return host, port and path of an HTTP or HTTPS URL, None for anything else."""
     match = _URL.fullmatch(url)
-    port = int(match[2] or 80) if match else 0
+    default = 443 if url.startswith("https:") else 80
+    port = int(match[2] or default) if match else 0
     return (match[1].strip("[]"), port, match[3] or "/") if match and 0 < port < 65536 else None

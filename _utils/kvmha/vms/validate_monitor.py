@@ -46,14 +46,14 @@ def monitors_end_in_time(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule()
 def probes_name_a_place(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require a valid host for ``tcp`` and a plain HTTP URL for ``http``, which has no TLS."""
+    """Require a valid host for ``tcp`` and a valid URL for ``http``."""
     for place, _, monitor in _monitors(spec):
         if monitor.tcp and not _is_host(monitor.tcp.host):
             message = "is not a host name or IP address"
             yield Problem(f"{place}.tcp.host", message, "for example 192.168.56.20", "PROBE_HOST")
         if monitor.http and place_of(monitor.http.url) is None:
-            message = "is not an http:// URL"
-            hint = "for example http://192.168.56.20/health; use tcp to check a TLS port"
+            message = "is not an http:// or https:// URL"
+            hint = "for example http://192.168.56.20/health"
             yield Problem(f"{place}.http.url", message, hint, "PROBE_URL")
 
 

@@ -128,6 +128,12 @@ def test_packages_come_with_the_choice_that_needs_them(name, more, example):
     assert list(packages) == [*platforms.DEBIAN.packages, *more]
 
 
+def test_only_a_check_over_https_brings_curl(example, changed):
+    for scheme in ("http", "https"):
+        spec = load(changed(example("lab"), {"vms[0].monitor.http.url": f"{scheme}://web1/"}))
+        assert ("curl" in packages_for(platforms.DEBIAN, spec)) == (scheme == "https")
+
+
 def test_any_key_of_a_seed_brings_xorriso(example, changed):
     for key in ("user_data", "meta_data", "network_config"):
         spec = load(changed(example("lab"), {"vms[0].seed": {key: "a: b"}}))

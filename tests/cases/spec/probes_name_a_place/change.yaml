@@ -1,4 +1,4 @@
 vms[0].monitor:
   tcp: {host: '[::1]', port: 80}
 vms[1].monitor:
-  http: {url: 'https://web/', expect: ok}
+  http: {url: 'ftp://web/', expect: ok}
