@@ -57,9 +57,13 @@ def path_warnings(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def outlasts(spec: ClusterSpec, what: str, seconds: int) -> Iterator[Problem]:
-    """SUSE's guide to SBD wants a watchdog timeout that is longer than multipath's times."""
+    """SUSE's guide to SBD wants a watchdog timeout that is longer than multipath's times.
+
+    A path failover may take just as long: sbd feeds the watchdog until its last read is older than
+    ``timeout_io`` and ``timeout_loop``, 4 s (``inquisitor_child`` in sbd-inquisitor.c).
+    """
     watchdog = whole_seconds(timeouts.derive(spec).watchdog)
-    if seconds >= watchdog:
+    if seconds > watchdog or (seconds == watchdog and what == POLLING):
         message = (
             f"{watchdog}s is not longer than {what}, {seconds}s: SBD may give up its disks while "
             "a path is left"
