@@ -146,7 +146,7 @@ def doubts(data: Mapping[str, Any]) -> list[Problem]:
     extent.check(data)
     reader = Reader(ClusterSpec)
     reader.object(ClusterSpec, data, "")
-    return [*reader.empty, *typographic_quotes(data)]
+    return [*reader.doubts, *typographic_quotes(data)]
 
 
 def _absent(data: Any) -> Problem:

@@ -34,7 +34,8 @@ class Meta:
     if not under the field's own name (see ``kvmha.corosync.keys``); with ``reloadable`` a running
     corosync takes over a change of it. A value has one line, but where it goes into XML or with
     ``lines``. A size is rounded up to a multiple of ``step``. Forms that an earlier release
-    has saved hold the ``former_default`` where nobody has filled them in.
+    has saved hold the ``former_default`` where nobody has filled them in. ``alias`` is a second
+    name of the key. A size may lack its unit if it is in the range ``bare_mib``.
     """
 
     kind: str
@@ -54,6 +55,8 @@ class Meta:
     reloadable: bool = False
     step: int = 1
     former_default: Any = None
+    alias: str = ""
+    bare_mib: range = range(0)
 
     @property
     def is_quotable(self) -> bool:

@@ -250,7 +250,14 @@ def usual_time(meta: Meta) -> int:
     return values.milliseconds(meta.example)
 
 
+def is_bare_size(value: Any, meta: Meta) -> bool:
+    """Return True if ``value`` has no unit, and this field reads it as MiB."""
+    return isinstance(value, int) and value in meta.bare_mib
+
+
 def _read_size(value: Any, meta: Meta) -> int:
+    if is_bare_size(value, meta):
+        return int(value) * values.MIB
     try:
         size = values.size_bytes(value)
     except ValueError:

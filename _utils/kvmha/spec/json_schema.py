@@ -51,7 +51,11 @@ def _object(cls: type) -> Schema:
     schema: Schema = {
         "description": summary(cls),
         "type": "object",
-        "properties": {name: _property(cls, name, meta) for name, meta in fields_of(cls)},
+        "properties": {
+            key: _property(cls, name, meta)
+            for name, meta in fields_of(cls)
+            for key in filter(None, (name, meta.alias))
+        },
         "additionalProperties": False,
     }
     required = [name for name, meta in fields_of(cls) if meta.required]
@@ -107,6 +111,8 @@ def _value(meta: Meta) -> Schema:
     schema: Schema = {"enum": list(meta.choices)} if meta.choices else _SHAPES[meta.kind](meta)
     if meta.kind == "permission":
         schema = {"anyOf": [schema, _SHAPES[meta.kind](meta)]}
+    if bare := meta.bare_mib:
+        schema |= {"type": ["string", "integer"], "minimum": bare[0], "maximum": bare[-1]}
     if not is_list(meta):
         return schema
     return {"type": "array", "items": schema} | ({"minItems": 1} if meta.required else {})

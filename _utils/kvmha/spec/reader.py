@@ -70,7 +70,7 @@ class Reader:
         self.root = root
         self.of_form = of_form
         self.problems: list[Problem] = []
-        self.empty: list[Problem] = []
+        self.doubts: list[Problem] = []
         self.masked: list[str] = []
         self.unread: set[str] = set()
         self._numbers = itertools.count(1)
@@ -86,6 +86,7 @@ class Reader:
             keys = ", ".join(name for name, _ in fields_of(cls))
             self._fail(place, data, message, f"its keys are {keys}", "WRONG_KIND")
             return self._blank(cls, place)
+        data = self._without_aliases(cls, data, place)
         values: dict[str, Any] = {}
         misspelt, optional = self._unknown_keys(cls, data, place), _optional(cls, data)
         for name, meta in fields_of(cls):
@@ -104,10 +105,27 @@ class Reader:
             elif meta.required:
                 self._fail(where, None, "is missing", _field_hint(meta), "MISSING")
             elif name in data and data[name] is None and (meta.many or class_of(meta)):
-                self.empty.append(_left_empty(where, meta))
+                self.doubts.append(_left_empty(where, meta))
             if meta.required:
                 values[name] = self._stand_in(meta, where)
         return cls(**values)
+
+    def _without_aliases(self, cls: type, data: Mapping[str, Any], place: str) -> Mapping[str, Any]:
+        """Return ``data`` with each key under its main name."""
+        for name, meta in _aliased(cls):
+            if meta.alias not in data:
+                continue
+            where, rest = f"{place}.{meta.alias}", dict(data)
+            value, known = rest.pop(meta.alias), len(self.problems)
+            if value not in _UNSET:
+                self._read_item(value, meta, where)  # an error names the key as it is written
+                if rest.get(name) not in (*_UNSET, value):
+                    message = f"is another name for {name}, which has a different value"
+                    self._fail(where, value, message, f"keep only {name}", "KEY_REPEATED")
+                if len(self.problems) == known:
+                    rest[name] = value
+            data = rest
+        return data
 
     def _check_fits(self, cls: type, data: Mapping[str, Any], meta: Meta, place: str) -> None:
         """Report a key that objects of this kind do not have: it or the kind is a mistake."""
@@ -161,6 +179,9 @@ class Reader:
         elif kinds.is_masked(value):
             self._fail(place, kinds.MASK, "", "", "")
         else:
+            if kinds.is_bare_size(value, meta):
+                message = f"has no unit, and is read as {value}MiB"
+                self.doubts.append(Problem(place, message, f"write {value}MiB", "REREAD"))
             try:
                 return kinds.read(value, meta)
             except kinds.Unreadable as bad:
@@ -240,6 +261,11 @@ def _is_blank(value: Any, meta: Meta) -> bool:
 @functools.cache
 def _keys(cls: Any) -> Mapping[str, Meta]:
     return dict(fields_of(cls))
+
+
+@functools.cache
+def _aliased(cls: Any) -> list[tuple[str, Meta]]:
+    return [(name, meta) for name, meta in fields_of(cls) if meta.alias]
 
 
 @functools.cache

@@ -161,9 +161,8 @@ SHAPES = {
         "corosync.token: '0s' is not a positive duration (hint: for example 5s) [OUT_OF_RANGE]",
     ),
     "size without unit": (
-        {"vms": [{"name": "a", "memory": 2048}], "storage": {"filesystems": []}},
-        "vms[0].memory: expected a size with a unit, found 2048 "
-        "(hint: for example 2GiB) [BAD_SIZE]",
+        {"vms": [{"name": "a", "memory": 16}], "storage": {"filesystems": []}},
+        "vms[0].memory: expected a size with a unit, found 16 (hint: for example 2GiB) [BAD_SIZE]",
     ),
     "address with prefix": (
         {"nodes[0].links": ["192.168.56.101/24"]},
