@@ -7,11 +7,9 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import as_promised, exit_status, is_for_people, own_path, typed
-from kvmha.salt_adapter.screen import for_people
+from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.spec.json_schema import json_schema, schema_text
 
 __virtualname__ = "kvmha"
@@ -21,9 +19,8 @@ __salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
 
 
-@as_promised(globals())
-@reporting_errors
-def validate_pillar(*paths: str, **options: Any) -> dict[str, Any] | str:
+@typed
+def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
     """Check the pillar, and show which failures the cluster survives. No node is contacted.
 
     Errors make the command exit with 1. In a file, they begin with ``FILE:LINE:COLUMN``.
@@ -33,7 +30,7 @@ def validate_pillar(*paths: str, **options: Any) -> dict[str, Any] | str:
 
     :param str paths: SLS or YAML files without Jinja: the files of one pillar, or one file for
         each cluster or export. Default: the pillar as the master renders it.
-    :param options: ``minion=ID`` checks the rendered pillar of that node.
+    :param str minion: Check the rendered pillar of this node, instead of the master's.
 
     CLI Example:
 
@@ -45,23 +42,24 @@ def validate_pillar(*paths: str, **options: Any) -> dict[str, Any] | str:
     """
     from kvmha.first_pillar import system_check
     from kvmha.pillar import system as pillar
+    from kvmha.salt_adapter.system_salt_pillar import rendered_in_memory
 
     keep_quiet(__opts__)
     try:
-        minion = _minion(options, paths)
+        if paths and minion:
+            raise KvmhaError("minion= does not apply to files", hint="remove minion=, or the files")
         if paths:
             names = [own_path(__opts__, str(path)) for path in paths]
             findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
         else:
-            findings = pillar.rendered_findings(*_rendered(minion), _grains)
+            findings = pillar.rendered_findings(*rendered_in_memory(__opts__, minion), _grains)
     except KvmhaError as error:
         findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
     answer = system_check.answer(findings)
     status = exit_status(__context__, answer["valid"])
     if not is_for_people(__opts__, "validate_pillar"):
         return answer
-    text = system_check.text(answer)
-    return text if answer["valid"] else dict(for_people(status | {"text": text}, __opts__))
+    return status | {"text": system_check.text(answer)}
 
 
 @typed
@@ -83,31 +81,6 @@ def schema(path: str = "") -> dict[str, Any]:
     except (KvmhaError, OSError) as error:
         return exit_status(__context__, False) | {"problems": [str(error)]}
     return exit_status(__context__, True) | {"written": path}
-
-
-def _minion(options: Mapping[str, Any], paths: Sequence[str]) -> str:
-    """Return the argument ``minion``, which Salt 3006 would not see after ``*paths``."""
-    for name in options:
-        if name != "minion" and not name.startswith("__"):
-            hint = "name files without a keyword, or a node as minion=ID"
-            raise KvmhaError(f"{name} is not an argument of kvmha.validate_pillar", hint=hint)
-    if paths and options.get("minion"):
-        raise KvmhaError("minion= does not apply to files", hint="remove minion=, or the files")
-    return str(options.get("minion") or "")
-
-
-def _rendered(minion: str) -> tuple[str, Mapping[str, Any]]:
-    """Return a name for the pillar that a deployment would use, and that pillar."""
-    from kvmha.salt_adapter.system_salt_master import Master
-    from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
-
-    master = Master.load(__opts__, minion)
-    if DOCUMENT in master.pillar:
-        return f"the pillar of {minion or 'the nodes'}", {"kvmha": master.pillar[DOCUMENT]}
-    if not master.pillar.keys() & {"kvmha", "_errors"}:
-        hint = "add it to the pillar's top file, or name a file, or a node as minion=ID"
-        raise KvmhaError(f"the master ({master.opts['id']}) has no pillar kvmha", hint=hint)
-    return f"the pillar of {master.opts['id']}", master.pillar
 
 
 def _grains(minions: Sequence[str]) -> Mapping[str, Mapping[str, Any]]:

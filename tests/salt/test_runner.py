@@ -151,8 +151,43 @@ def test_bytes_that_are_no_text_are_said(runner, tmp_path):
     assert "UTF-8" in line
 
 
-def test_no_file_is_a_mistake(runner):
-    assert runner("validate_pillar")["retcode"] == 1
+@pytest.fixture
+def rendered(make_opts, tmp_path, caplog):
+    """Return a function that checks the master's pillar: an example, and a file with Jinja."""
+    root = tmp_path / "rendered"
+    root.mkdir()
+    (root / "top.sls").write_text("base: {'*': [site, more]}")
+    (root / "site.sls").write_text((ROOT / "pillar/examples/minimal.sls").read_text())
+    opts = make_opts(MASTER, {})
+    opts.update(pillar_roots={"base": [str(root)]}, minion_data_cache=True, pki_dir=str(root))
+    (root / "minions").mkdir()
+    opts["key_cache"] = ""
+    caplog.set_level("WARNING")
+
+    def check(text, **options):
+        (root / "more.sls").write_text(f"kvmha_secrets: {{bmc: hunter-two}}\nkvmha: {text}\n")
+        answer = salt.loader.runner(opts, context={})["kvmha.validate_pillar"](**options)
+        written = (it for it in tmp_path.rglob("*") if it.is_file() and it.parent != root)
+        assert not [path for path in written if b"hunter-two" in path.read_bytes()]
+        assert "hunter-two" not in f"{answer}{caplog.text}"
+        return answer
+
+    return check
+
+
+@pytest.mark.parametrize("options", [{}, {"minion": "ha-host1"}])
+def test_without_a_file_the_rendered_pillar_is_checked(rendered, options):
+    (assessment,) = rendered("{corosync: {token: {{ 2 * 5 }}s}}", **options)["assessments"].values()
+    assert "detection 22" in assessment["failover"]
+    (problem,) = rendered("{corosync: {token: hunter-two}}", **options)["problems"]
+    assert problem.startswith("corosync.token: expected a duration")
+    (problem,) = rendered("{{ undefined.name }}", **options)["problems"]
+    assert "Salt cannot render the SLS more" in problem
+
+
+def test_a_master_without_a_pillar_fails_and_so_does_a_file_with_a_minion(runner):
+    assert "has no pillar kvmha" in runner("validate_pillar")["problems"][0]
+    assert "does not apply" in runner("validate_pillar", EXAMPLES[0], minion="a")["problems"][0]
 
 
 def test_a_date_is_the_text_that_salt_makes_of_it(told):

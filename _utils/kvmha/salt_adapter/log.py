@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import logging
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any
 
 from kvmha.core import printable
@@ -29,6 +30,26 @@ def keep_quiet(opts: Mapping[str, Any]) -> None:
     logging.getLogger("salt.state").addFilter(_is_readable)
     if not opts.get("quiet"):
         _screen_shows_only(_is_news)
+
+
+@contextmanager
+def without_excerpts() -> Iterator[None]:
+    """Log errors of rendering without the surrounding lines, which may contain passwords."""
+
+    def shorten(record: logging.LogRecord) -> bool:
+        text, cause = record.getMessage(), str(record.exc_info[1]) if record.exc_info else ""
+        record.msg = (text if cause in text else f"{text}: {cause}").partition("\n---")[0].rstrip()
+        record.args, record.exc_info, record.exc_text = (), None, None
+        return True
+
+    handlers = list(logging.root.handlers)
+    for handler in handlers:
+        handler.addFilter(shorten)
+    try:
+        yield
+    finally:
+        for handler in handlers:
+            handler.removeFilter(shorten)
 
 
 def _screen_shows_only(is_shown: Callable[[logging.LogRecord], bool]) -> None:

@@ -6,6 +6,7 @@ would for a highstate, without contacting the node.
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Any
@@ -13,25 +14,50 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import is_file_name
 from kvmha.salt_adapter import system_members as members
+from kvmha.salt_adapter.log import without_excerpts
 
 # An orchestration gets the document in this key: Salt would merge ``kvmha`` with the master's own.
 DOCUMENT = "kvmha_document"
 _Compile = Callable[[str], Mapping[str, Any]]
 
 
-def compiled(opts: Mapping[str, Any], minion: str, *, is_fresh: bool = True) -> dict[str, Any]:
+def compiled(
+    opts: Mapping[str, Any], minion: str, *, is_fresh: bool = True, is_stored: bool = True
+) -> dict[str, Any]:
     """Return the pillar that the master has for ``minion``, which may be the master itself.
 
-    With ``pillar_cache``, a fresh one replaces the cached one, which orchestrations read.
+    With ``pillar_cache``, a fresh one replaces the cached one, which orchestrations read. Salt 3008
+    also writes it to ``minion_data_cache``. Without ``is_stored``, neither cache is used.
     """
     import salt.pillar  # noqa: PLC0415 - the library loads without Salt
     from salt.utils.minions import get_minion_data  # noqa: PLC0415
 
     grains = opts["grains"] if minion == opts["id"] else get_minion_data(minion, opts)[1] or {}
+    if not is_stored:
+        opts = {**opts, "pillar_cache": False, "minion_data_cache": False}
     environment = {"saltenv": opts["saltenv"], "pillarenv": opts.get("pillarenv")}
     is_cleaned = is_fresh and bool(opts.get("pillar_cache"))
     compiler = salt.pillar.get_pillar(opts, grains, minion, clean_cache=is_cleaned, **environment)
     return dict(compiler.compile_pillar())
+
+
+def rendered_in_memory(opts: Mapping[str, Any], minion: str) -> tuple[str, Mapping[str, Any]]:
+    """Return the name and content of the pillar of a deployment, kept out of caches and logs."""
+    import salt.loader  # noqa: PLC0415
+
+    own = {**opts, "grains": salt.loader.grains({"enable_fqdns_grains": False, **opts})}
+    render = functools.cache(functools.partial(compiled, own, is_stored=False))
+    owner = minion if is_file_name(minion) else own["id"]
+    with without_excerpts():
+        pillar = render(owner)
+        if not pillar.get("_errors"):
+            document = document_of_node(render, Path(own["conf_file"]).parent, pillar, minion)
+            if document and not minion:
+                return "the pillar of the nodes", {"kvmha": document}
+    if not pillar.keys() & {"kvmha", "_errors"}:
+        hint = "add it to the pillar's top file, or name a file, or a node as minion=ID"
+        raise KvmhaError(f"the master ({owner}) has no pillar kvmha", hint=hint)
+    return f"the pillar of {owner}", pillar
 
 
 def forget(opts: Mapping[str, Any], minions: Collection[str]) -> None:
