@@ -9,8 +9,6 @@ from __future__ import annotations
 from contextlib import suppress
 from datetime import datetime
 
-from salt.utils.yamlloader import SaltYamlSafeLoader
-
 from kvmha.core import marked_block, typed_values, values
 from kvmha.core.address import Address
 from kvmha.core.errors import KvmhaError
@@ -20,6 +18,7 @@ from kvmha.corosync.system import export_conf
 from kvmha.disks import format_layout, format_sbd
 from kvmha.drills.faults import format_packet_filter
 from kvmha.fencing import format_log, format_stonith_admin
+from kvmha.first_pillar.system_check import check_files
 from kvmha.host import format_fstab, format_hosts, format_sysconfig
 from kvmha.operations.vm_console import format_screenshot
 from kvmha.operations.vm_import import format_ovf, format_vmdk, format_vmx
@@ -33,7 +32,6 @@ from kvmha.pacemaker import (
     format_scores,
 )
 from kvmha.pacemaker.cib import document as cib
-from kvmha.pillar.system import findings
 from kvmha.storage import format_health
 from kvmha.storage.gfs2 import format as gfs2
 from kvmha.storage.growth import format as growth
@@ -173,7 +171,7 @@ def _fstab(text):
 @target("pillar", bytes, "../../pillar/examples/*.sls")
 def _pillar(data):
     with saved(data) as path:
-        findings([str(path)], SaltYamlSafeLoader, lambda _minions: {})
+        check_files([str(path)])
 
 
 @target("cib", bytes, "cib_words/*/*.xml")

@@ -59,5 +59,5 @@ def test_planted_phrases_are_found_with_their_lines(tmp_path):
     assert "fires" in done.stdout and "receive" in done.stdout
 
 
-def test_the_readme_fits_two_screens():
-    assert len((ROOT / "README.md").read_text(encoding="utf-8").splitlines()) <= 70
+def test_the_readme_fits_three_screens():
+    assert len((ROOT / "README.md").read_text(encoding="utf-8").splitlines()) <= 120

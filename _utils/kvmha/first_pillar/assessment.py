@@ -109,6 +109,8 @@ def _hosts(spec: ClusterSpec) -> _Verdicts:
         vital = (name for name in rules.votes if not host_loss.keeps_quorum(rules, [name]))
         yield _SINGLE, f"{_some(vital)}: without it, the other hosts have no quorum"
     yield from stranded
+    if spec.vms and not all(node.capacity for node in spec.nodes):
+        yield _UNKNOWN, "whether the other hosts have the memory for a failover"
     if "services" not in spec.as_found:
         hosts = "all hosts" if rules.wait_for_all else "enough hosts for quorum"
         yield _SURVIVES, f"a blackout: the VMs start when {hosts} are back"
@@ -121,8 +123,6 @@ def _stranded(spec: ClusterSpec, vms: Sequence[Vm]) -> _Verdicts:
         yield _FAILS, f"the loss of the host of {names}: strictly apart, without a spare host"
     if names := _some(it for it in host_loss.without_memory(spec, vms) if it not in confined):
         yield _FAILS, f"the loss of a host, for {names}: the other hosts may lack the memory"
-    if vms and not all(node.capacity for node in spec.nodes):
-        yield _UNKNOWN, "whether the other hosts have the memory for a failover"
 
 
 def _fenced_by_board_only(spec: ClusterSpec) -> list[str]:
@@ -162,7 +162,7 @@ def _evacuation(spec: ClusterSpec) -> _Verdicts:
         if not timeouts.derive(spec).storage_loss:
             yield _FAILS, "one host's loss of its storage: storage.failover is disabled"
         elif host_loss.tolerated(quorum.rules_of(spec)):
-            yield _SURVIVES, "one host's loss of its storage: VMs restart as after a host's loss"
+            yield _SURVIVES, "one host's loss of its storage: VMs restart where placement allows"
     if uplink_watch.constraints(spec, ()):
         yield _SURVIVES, "one host's loss of an uplink: VMs move where placement allows"
     elif uplink_watch.resources(spec):
@@ -202,7 +202,8 @@ def _rest(spec: ClusterSpec) -> _Verdicts:
         yield _UNKNOWN, "whether the hosts' CPUs, versions and SELinux allow each migration"
     if spec.as_found or spec.cib.resources or spec.cib.constraints or spec.cib.properties:
         yield _UNKNOWN, "how cib and as_found change these findings"
-    yield _UNKNOWN, "whether devices and secrets exist, and which share a switch or a power feed"
+    yield _UNKNOWN, "whether the hosts have these devices, secrets and filesystem types"
+    yield _UNKNOWN, "which parts share a switch or a power feed"
 
 
 def _depends_on_hosts(spec: ClusterSpec, vm: Vm) -> bool:

@@ -125,7 +125,7 @@ def test_a_number_and_its_text_are_two_keys():
 def test_what_salt_has_to_render_is_said(text, beginning):
     problem = str(pillar_file.unrendered(text))
     assert problem.startswith(beginning)
-    assert "salt-run pillar.show_pillar" in problem
+    assert "salt-run kvmha.validate_pillar)" in problem
 
 
 @check_all(

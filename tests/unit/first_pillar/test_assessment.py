@@ -1,0 +1,86 @@
+"""The consequences of a pillar: each verdict changes with the setting that decides it."""
+
+from __future__ import annotations
+
+from itertools import combinations
+
+import pytest
+
+from kvmha.corosync import quorum
+from kvmha.first_pillar import host_loss
+from kvmha.first_pillar.assessment import assess
+from kvmha.pillar import load
+
+SBD = {"sbd": {"devices": ["/dev/mapper/fence"]}}
+BOARD = {"name": "bmc", "agent": "fence_redfish", "nodes": ["ash", "elm", "oak"]}
+SINGLE, FAILS = "single_points", "does_not_survive"
+WEAKNESSES = {
+    "the SBD disk is down": (FAILS, {"fencing": SBD}),
+    "either SBD disk": (
+        FAILS,
+        {"fencing": {"sbd": {"devices": ["/dev/mapper/a", "/dev/mapper/b"]}}},
+    ),
+    "the power of ash, elm, oak": (SINGLE, {"fencing": {"devices": [BOARD]}}),
+    "bmc is down": (FAILS, {"fencing": {"devices": [BOARD]}}),
+    "ash: without it": (SINGLE, {"corosync.nodelist": [{"name": "ash", "quorum_votes": 3}]}),
+    "only link": (SINGLE, {f"nodes[{n}].links": [f"172.16.1.2{n}"] for n in range(3)}),
+    "lock manager": (SINGLE, {"storage.dlm_protocol": "tcp"}),
+    "the path to": (SINGLE, {"storage.iscsi.targets[0].portals": ["172.16.3.10"]}),
+    "storage.failover": (FAILS, {"storage.failover.enabled": False}),
+    "uplink_timeout": (FAILS, {"libvirt.uplink_timeout": "0s"}),
+    "data in erp:": (FAILS, {"vm_backups.exclude": ["erp"]}),
+    "holds the backups": (FAILS, {"vm_backups.directory": "/srv/guests/.backups"}),
+    "lack the memory": (FAILS, {f"vms[{n}].memory": "40GiB" for n in (2, 3, 4)}),
+    "the host of erp:": (SINGLE, {"vms[2].pinned_to": "ash"}),
+    "the host of erp, shop:": (
+        SINGLE,
+        {
+            "vms[2].avoid": ["ash"],
+            "vms[3].avoid": ["elm"],
+            "placement.together": [{"vms": ["erp", "shop"], "strict": True}],
+        },
+    ),
+    "strictly apart": (
+        FAILS,
+        {"placement.apart": [{"vms": ["dns1", "dns2", "erp"], "strict": True}]},
+    ),
+}
+
+
+@pytest.fixture
+def site(example, changed):
+    return lambda changes: assess(load(changed(example("small_site"), changes)))
+
+
+@pytest.mark.parametrize("words", WEAKNESSES)
+def test_a_weakness_is_named_only_where_it_exists(site, words):
+    section, changes = WEAKNESSES[words]
+    assert words not in site({}).text()
+    assert words in "\n".join(getattr(site(changes), section))
+
+
+def test_a_second_fencing_level_is_a_spare(site):
+    assert "fence" not in str(site({}).does_not_survive)
+
+
+def test_a_promise_mentions_its_exceptions(site):
+    assert "except" in site({"vms[2].pinned_to": "ash"}).survives[0]
+    assert "except" not in site({"nodes[0].capacity": None}).survives[0]
+
+
+def test_a_tpm_is_left_to_the_hosts_unless_its_vm_is_pinned(site):
+    free, pinned = site({"vms[0].migrate": False}), site({"vms[4].pinned_to": "ash"})
+    assert list(free.cannot_migrate) == ["dns1"] and "payroll" in str(free.unknown)
+    assert "ash" in pinned.cannot_migrate["payroll"] and "payroll" not in str(pinned.unknown)
+
+
+@pytest.mark.parametrize("votes", [(1, 1), (1, 1, 1, 1), (1, 1, 1, 1, 1), (1, 1, 2, 1, 1, 2)])
+@pytest.mark.parametrize("tie_breaker", [(), ("lowest",), ("highest",)])
+def test_the_tolerated_loss_is_that_of_trying_all_combinations(votes, tie_breaker):
+    ids = {f"host{n}": n for n in range(len(votes))}
+    rules = quorum.Rules(
+        ids, dict(zip(ids, votes, strict=True)), sum(votes), tie_breaker=tie_breaker
+    )
+    losses = (lost for count in range(len(ids)) for lost in combinations(ids, count + 1))
+    fatal = next(lost for lost in losses if not host_loss.keeps_quorum(rules, lost))
+    assert host_loss.tolerated(rules) == len(fatal) - 1
