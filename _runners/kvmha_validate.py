@@ -7,11 +7,9 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.salt_adapter.internal_errors import reporting_errors
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import as_promised, exit_status, is_for_people, own_path, typed
-from kvmha.salt_adapter.screen import for_people
+from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.spec.json_schema import json_schema, schema_text
 
 __virtualname__ = "kvmha"
@@ -21,44 +19,47 @@ __salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
 
 
-@as_promised(globals())
-@reporting_errors
-def validate_pillar(*paths: str) -> dict[str, Any] | str:
-    """Check pillar files and return all errors, without contacting a node.
+@typed
+def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
+    """Check the pillar, and show which failures the cluster survives. No node is contacted.
 
-    Errors have the form ``FILE:LINE:COLUMN: PLACE: ...`` and make the command exit with 1.
+    Errors make the command exit with 1. In a file, they begin with ``FILE:LINE:COLUMN``.
     ``warnings`` lists values that are valid but probably unintended, such as ``/dev/sdb``. If
     the master has cached the nodes' grains, features that their platform lacks are errors too.
     Changes nothing.
 
-    :param str paths: SLS or YAML files on the master with the key ``kvmha``, including exports.
-        Files with Jinja are rejected, because their content depends on the minion.
+    :param str paths: SLS or YAML files without Jinja: the files of one pillar, or one file for
+        each cluster or export. Default: the pillar as the master renders it.
+    :param str minion: Check the rendered pillar of this node, instead of the master's.
 
     CLI Example:
 
     .. code-block:: bash
 
+        salt-run kvmha.validate_pillar
         salt-run kvmha.validate_pillar /srv/pillar/kvmha.sls
         salt-run kvmha.validate_pillar /srv/pillar/clusters/*.sls
     """
+    from kvmha.first_pillar import system_check
     from kvmha.pillar import system as pillar
+    from kvmha.salt_adapter.system_salt_pillar import rendered_in_memory
 
     keep_quiet(__opts__)
     try:
-        names = [own_path(__opts__, str(path)) for path in paths]
+        if paths and minion:
+            raise KvmhaError("minion= does not apply to files", hint="remove minion=, or the files")
+        if paths:
+            names = [own_path(__opts__, str(path)) for path in paths]
+            findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
+        else:
+            findings = pillar.rendered_findings(*rendered_in_memory(__opts__, minion), _grains)
     except KvmhaError as error:
-        return exit_status(__context__, False) | {"valid": False, "problems": [str(error)]}
-    findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
-    if not paths:
-        findings["problems"] = ["no file specified (hint: salt-run kvmha.validate_pillar FILE...)"]
-    valid = not findings["problems"]
+        findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
+    answer = system_check.answer(findings)
+    status = exit_status(__context__, answer["valid"])
     if not is_for_people(__opts__, "validate_pillar"):
-        return exit_status(__context__, valid) | {"valid": valid} | findings
-    warnings = [f"warning: {line}" for line in findings["warnings"]]
-    if valid:
-        return "\n".join([*warnings, f"No errors in {', '.join(names)}."])
-    answer = exit_status(__context__, False) | {"problems": [*warnings, *findings["problems"]]}
-    return dict(for_people(answer, __opts__))
+        return answer
+    return status | {"text": system_check.text(answer)}
 
 
 @typed
