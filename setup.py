@@ -13,7 +13,10 @@ HERE = Path(__file__).parent
 VERSION = re.search(
     r'^__version__ = "(.+)"$', (HERE / "_utils/kvmha/__init__.py").read_text(), re.MULTILINE
 )[1]
-FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors", "_utils/kvmha", "salt/kvmha")
+FOLDERS = (
+    *("_modules", "_states", "_runners", "_pillar", "_executors"),
+    *("_bin", "_utils/kvmha", "salt/kvmha"),
+)
 
 
 class BuildWithFileRoot(build_py):
@@ -42,7 +45,7 @@ setup(
     long_description_content_type="text/markdown",
     license_files=["LICENSE*"],
     python_requires=">=3.10",
-    install_requires=["lxml"],
+    install_requires=["argcomplete>=3", "lxml", "PyYAML"],
     extras_require={
         "libvirt": ["libvirt-python"],  # on nodes; virsh is used without it
         "report": ["drawsvg>=2.4"],  # on the master: salt-run kvmha.report path=...
@@ -51,6 +54,9 @@ setup(
     packages=find_packages("_utils"),
     package_dir={"": "_utils"},
     cmdclass={"build_py": BuildWithFileRoot},
-    entry_points={"salt.loader": ["kvmha = kvmha.loader:dirs"]},
+    entry_points={
+        "console_scripts": ["kvmha = kvmha.cli.system_main:main"],
+        "salt.loader": ["kvmha = kvmha.loader:dirs"],
+    },
     zip_safe=False,
 )

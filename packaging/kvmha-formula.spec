@@ -43,6 +43,9 @@ running: corosync, SBD, Pacemaker, cluster filesystems and libvirt.
 %install
 packaging/install %{buildroot}
 install -d -m 700 %{buildroot}/etc/salt/kvmha
+# A new container of the server lacks this link, until the package is installed again.
+install -d %{buildroot}/usr/bin
+ln -s ../..%{code}/_bin/kvmha %{buildroot}/usr/bin/kvmha
 
 %pre -p <lua>
 %{sweep}
@@ -65,3 +68,4 @@ sweep("%{code}", false)
 %dir %attr(0700, salt, salt) /etc/salt/kvmha
 /srv/formula_metadata/kvmha
 /srv/salt/kvmha
+/usr/bin/kvmha

@@ -12,7 +12,7 @@ from tests.conftest import ROOT
 
 _FOLDERS = (
     *("_modules", "_states", "_runners", "_pillar", "_executors", "_utils"),
-    *("salt", "pillar", "formulas", "packaging", "scripts"),
+    *("salt", "pillar", "formulas", "packaging", "scripts", "_bin"),
 )
 _PIP = (sys.executable, "-m", "pip", "--quiet")
 _OFFLINE = ("--no-index", "--no-deps", "--no-build-isolation")

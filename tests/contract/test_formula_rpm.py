@@ -76,6 +76,8 @@ def test_installed_updated_and_removed(packages, server):
         "etc/salt/master.d/zz-kvmha.conf",
     }
     assert expected <= set(added)
+    assert added.pop("usr/bin/kvmha") == added.pop(f"{CODE}/_bin/kvmha") == 0o755
+    assert "stop-vm" in subprocess.check_output([server / "usr/bin/kvmha"], text=True)
     assert set(added.values()) == {0o644}
     assert has_examples(server / "srv/formula_metadata/kvmha/examples")
     assert (server / "etc/salt/kvmha").stat().st_mode & 0o777 == 0o700

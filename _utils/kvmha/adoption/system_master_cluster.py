@@ -11,8 +11,10 @@ from kvmha.adoption.system import read
 from kvmha.adoption.system_salt_differences import differences
 from kvmha.config_backup.system_master import fetch_key
 from kvmha.core import files, printable
+from kvmha.core.disruption import Disruption
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.corosync import system_authkey as authkey
+from kvmha.jobs import attendant
 from kvmha.jobs.system_job import refuse
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.observing.problems.grouping import grouped
@@ -53,7 +55,11 @@ def apply(
     text, name = adoption.text(pillar, advice), cluster.cluster.name
     if test:
         return {"pillar": text, "next": f"to adopt the cluster, add confirm={name} path=FILE"}
-    refuse_unconfirmed(confirm, name, f"stores the key and the node list of {name} on this master")
+    effect, user = f"stores the key and the node list of {name} on this master", attendant.current()
+    if user.can_be_asked and not confirm:
+        user.ask(f"{text}\nThis {effect}.", (), Disruption.NONE, name)
+    elif confirm or not user.confirms:
+        refuse_unconfirmed(confirm, name, effect)
     if path and files.read(path) not in (None, text):
         raise Refused(f"{path} already exists", hint="specify a new file")
     _register(master, cluster, minions[0], fetch_key(nodes, minions[0]))

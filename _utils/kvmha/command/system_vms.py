@@ -1,4 +1,4 @@
-"""``kvmha vms`` and ``kvmha start-vm``."""
+"""``kvmha vms``, ``kvmha start-vm`` and ``kvmha stop-vm``."""
 
 from __future__ import annotations
 
@@ -51,19 +51,34 @@ def _row(
 
 def start(runner: Runner, node: str, vm: str, tell: Callable[[str], None]) -> list[str]:
     """Do what ``kvmha.start_vm`` does; raise Refused if that would interrupt another VM."""
-    status, configs = require_status(runner), _configs(runner)
-    if f"vm-{vm}" not in configs:
-        names = [name.removeprefix("vm-") for name in configs if name.startswith("vm-")]
-        raise Refused(f"kvmha has deployed no VM {vm!r}", hint=known(vm, names))
-    if reason := obstacle(runner, node, status):
-        raise Refused(reason)
-    folder = str(PurePath(configs[f"vm-{vm}"]).parent)
+    folder = _folder(runner, node, vm)
     todo = vm_power.plan_start_in(runner, {vm: folder})
     if any(change.disruption > Disruption.RELOAD for change in todo.changes):
         hint = f"to accept that: crm_resource -r vm-{vm} --meta -d target-role"
         raise Refused(f"{todo.text()}\nrefused, because it would interrupt another VM", hint=hint)
     with vm_locks([folder] if todo else (), "a start"):
         return [vm_power.start_with(runner, (vm,), todo, tell).text()]
+
+
+def stop(
+    runner: Runner, node: str, vm: str, tell: Callable[[str], None], *, test: bool
+) -> list[str]:
+    """Do what ``kvmha.stop_vm`` does; raise Refused if that would stop another VM."""
+    folders = [_folder(runner, node, vm)]
+    if not (todo := vm_power.plan_stop_in(runner, (vm,), folders)):
+        return [f"{vm} is stopped already"]
+    return [(todo if test else vm_power.stop_with(runner, (vm,), folders, tell)).text()]
+
+
+def _folder(runner: Runner, node: str, vm: str) -> str:
+    """Return the folder of ``vm``; raise Refused unless the cluster can start and stop it."""
+    status, configs = require_status(runner), _configs(runner)
+    if f"vm-{vm}" not in configs:
+        names = [name.removeprefix("vm-") for name in configs if name.startswith("vm-")]
+        raise Refused(f"kvmha has deployed no VM {vm!r}", hint=known(vm, names))
+    if reason := obstacle(runner, node, status):
+        raise Refused(reason)
+    return str(PurePath(configs[f"vm-{vm}"]).parent)
 
 
 def _configs(runner: Runner) -> dict[str, str]:

@@ -48,6 +48,11 @@ class Allowance:
                 levels[str(name)] = max(least, Disruption.from_name(level))
         return cls(levels.pop("all", Disruption.NONE), levels)
 
+    @classmethod
+    def covering(cls, changes: Iterable[Change]) -> Allowance:
+        """Return the least that covers ``changes``."""
+        return cls.from_pillar(_needed(changes))
+
     def __or__(self, other: Allowance) -> Allowance:
         """Return what at least one of the two allows."""
         names = {*self.objects, *other.objects}
@@ -67,8 +72,8 @@ class Allowance:
 
     def limited_to(self, changes: Iterable[Change]) -> Allowance:
         """Narrow the blanket permission to ``changes``; keep the permissions by name."""
-        return Allowance(min(self.level, Disruption.RELOAD), self.objects) | Allowance.from_pillar(
-            _needed(change for change in changes if self.covers(change))
+        return Allowance(min(self.level, Disruption.RELOAD), self.objects) | Allowance.covering(
+            change for change in changes if self.covers(change)
         )
 
     def covers(self, change: Change) -> bool:

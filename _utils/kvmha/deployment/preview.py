@@ -8,7 +8,7 @@ from dataclasses import asdict
 from typing import Any
 
 from kvmha.core import printable
-from kvmha.core.allowance import permission
+from kvmha.core.allowance import Allowance, permission
 from kvmha.core.errors import Problem, texts
 from kvmha.core.plan import at_next_start, change_to_dict
 from kvmha.deployment import failover_time, outline
@@ -45,7 +45,7 @@ def of_plan(
     their ``problem_codes`` and ``health_codes`` in the same order, ``notes``, ``kept``, ``running``
     (values in use that only a restart changes).
     No start is promised for the VMs that are ``unsure``. ``failover_time`` is the ``FailoverTime``
-    of ``cluster``. ``outline`` is for ``text``, and may change in any release.
+    of ``cluster``. ``outline`` is internal, and may change in any release.
     """
     hosts = {
         printable.line(vm): printable.line(", ".join(after))
@@ -70,6 +70,7 @@ def of_plan(
             "changed": outline.lines(plan.lines, nodes, hosts),
             "starts": outline.other_starts(plan.lines, hosts),
             "refused": outline.lines(plan.refused, nodes, {}),
+            "needs": Allowance.covering(above).to_dict(),
             "shows_failover_time": is_news,
         },
         "pending": list(dict.fromkeys(map(printable.line, [*pending, *plan.whole.pending]))),
@@ -82,6 +83,11 @@ def of_plan(
         "notes": list(map(printable.line, notes)),
         "kept": list(map(printable.line, kept)),
     }
+
+
+def effects(data: Mapping[str, Any]) -> list[str]:
+    """Return a line for each change and each interruption in the data of ``of_plan``."""
+    return [*data["changed"], *data["impact"]]
 
 
 def for_report(data: Mapping[str, Any], cluster: ClusterSpec) -> dict[str, Any]:

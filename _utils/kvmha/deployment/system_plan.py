@@ -25,7 +25,7 @@ from kvmha.deployment.restarts import node_of
 from kvmha.deployment.stages import RESTART, rows, steps
 from kvmha.deployment.steps import MasterStep, NodeSls, Step
 from kvmha.deployment.survey import Answers, Survey
-from kvmha.jobs import absence
+from kvmha.jobs import absence, attendant
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
@@ -265,6 +265,7 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
     if not master.opts["test"]:
         lock.acquire(master, master.cluster(spec)[1], "a deployment")
     data = plan(master, spec)
+    attendant.current().refuse_unseen(preview.effects(data))
     count, result = data["changes"], data["result"]
     changes: dict[str, Any] = {
         item["address"]: {"old": item["old"], "new": item["new"]} for item in data["plan"]

@@ -10,6 +10,7 @@ from typing import Any
 import kvmha
 from kvmha.core import signals
 from kvmha.core.allowance import AllowanceLike
+from kvmha.core.disruption import Disruption
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
@@ -20,7 +21,7 @@ from kvmha.drills.expectations import Setting
 from kvmha.drills.record import Record
 from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, Drill
 from kvmha.drills.system_salt import OverSalt, for_all
-from kvmha.jobs import system_gather
+from kvmha.jobs import attendant, system_gather
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_health import validate
 from kvmha.jobs.system_nodes import Nodes
@@ -83,6 +84,15 @@ def run(
     if drill is None:
         known = ", ".join(scenarios.all_of(cluster))
         raise KvmhaError(f"there is no drill '{name}'", hint=f"available drills: {known}")
+    user = attendant.current()
+    if user.can_be_asked and not (test or confirm):
+        shown = run(master, name, fencing=fencing, test=True, silent=silent, spec=spec, allow=allow)
+        if shown["problems"]:
+            return shown
+        confirm = cluster.cluster.name  # to be typed, because a drill may fence hosts
+        user.ask("\n".join(shown["plan"]), shown["plan"], Disruption.CLUSTER_STOP, confirm)
+    elif user.confirms and not confirm:
+        confirm = cluster.cluster.name
     if not test:
         lock.acquire(master, cluster, f"the drill {name}")
     setting = Setting.from_drill(cluster, drill)
@@ -104,6 +114,7 @@ def run(
     plan = [] if scenarios.lacking(cluster, drill) else _plan(setting, snapshot)
     if refused or test:
         return {"plan": plan, "problems": refused}
+    user.refuse_unseen(plan)
     for line in plan:
         master.progress(line)
     record = _run(nodes, setting)

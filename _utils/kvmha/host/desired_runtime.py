@@ -12,6 +12,7 @@ from dataclasses import dataclass
 FOLDER = "/var/lib/kvmha/runtime"
 LIBRARY, LAUNCHER = f"{FOLDER}/library.zip", f"{FOLDER}/launch"
 COMMAND, COMMAND_MODULE = "/usr/local/sbin/kvmha", "kvmha.command.system_main"
+_ENTRY = "kvmha.command.system_entry"
 # /var may be noexec. Under SELinux, systemd runs env as unconfined_service_t, a shell as initrc_t.
 LAUNCH = f"/usr/bin/env /bin/sh {LAUNCHER}"
 RESET = ".service.reset"  # ends the address of the change that clears a timer's failed run
@@ -69,7 +70,7 @@ def scripts(python: str, packages: Sequence[str]) -> dict[str, str]:
     pythons = " ".join(dict.fromkeys([*map(shlex.quote, own), *PYTHONS]))
     return {
         LAUNCHER: _LAUNCHER.format(pythons=pythons, packages=shlex.quote(":".join(packages))),
-        COMMAND: f'#!/bin/sh\n# Managed by kvmha.\nexec {LAUNCH} {COMMAND_MODULE} "$@"\n',
+        COMMAND: f'#!/bin/sh\n# Managed by kvmha.\nexec {LAUNCH} {_ENTRY} "$@"\n',
     }
 
 

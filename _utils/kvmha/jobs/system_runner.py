@@ -7,13 +7,15 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
-from kvmha.jobs import progress
+from kvmha.jobs import attendant, progress
 from kvmha.jobs import system_incidents as incidents
+from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
@@ -81,10 +83,12 @@ def run(
     """Return the preview of the work that ``plan`` returns, or perform it and return the result.
 
     ``title`` names the job to others that find the cluster locked, and ``node`` is an argument
-    that must be a node. Without ``allow``, the confirmation permits all. After the wait for
-    ``window``, which holds no lock, the work is planned and checked again. See ``Job`` for
-    ``needs`` and ``focus``.
+    that must be a node. Without ``allow``, the confirmation permits all. The waits for
+    ``window`` and for the attendant's answer hold no lock; after each, the work is planned and
+    checked again. See ``Job`` for ``needs`` and ``focus``.
     """
+    again = partial(run, master, title, plan, test=False, node=node, needs=needs, focus=focus)
+    user, out = attendant.current(), master.run.out
     job = Job.begin(master, title, test=test or bool(window), node=node, needs=needs, focus=focus)
     work = plan(job)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
@@ -92,7 +96,11 @@ def run(
     start = next_start(window, datetime.fromtimestamp(master.world.now()), work.seconds)
     when = [f"begins at {start:%Y-%m-%d %H:%M}, by the master's clock"] if window else []
     todo = preview(work.steps).noted(*work.notes, *when)
+    user.refuse_unseen(_effects(todo))
+    asks = user.can_be_asked and not (test or confirm)
     if work.command and allow is not None:
+        if asks and work.confirm and not allow:  # the answer gives the permission, too
+            allow = Allowance.covering(todo.changes)
         job.command = command_line(*work.command, f"confirm={work.confirm}")
         _permit(job, todo, allow, test=test)
     elif allow and is_permitted(todo, allow):
@@ -100,23 +108,21 @@ def run(
     if test:
         how = f"add confirm={work.confirm}" if work.confirm else "leave out test=True"
         return todo.noted(work.proceed or f"to proceed, {how}").to_dict()
+    if work.confirm and asks:
+        lock.release()
+        text = f"{todo.text()}\nThis {work.effect}."
+        user.ask(text, _effects(todo), todo.disruption, work.confirm)
+        master.run.out = out
+        return again(confirm=work.confirm, allow=allow, window=window)
+    if user.confirms and not confirm:
+        confirm = work.confirm
     if work.confirm:
         refuse_unconfirmed(confirm, work.confirm, work.effect)
     if window:
         master.progress(f"{title} {when[0]}")
         with progress.awaiting(None):
             master.world.pause(max(start.timestamp() - master.world.now(), 0))
-        return run(
-            master,
-            title,
-            plan,
-            confirm=confirm,
-            test=False,
-            allow=allow,
-            node=node,
-            needs=needs,
-            focus=focus,
-        )
+        return again(confirm=confirm, allow=allow)
     if focus and not all(
         job.snapshot.node(it).answered for it in job.hosts({*todo.interrupted} - {*focus.vms})
     ):
@@ -139,6 +145,10 @@ def preview(steps: Sequence[Step]) -> Plan:
     """Return the plan of all ``steps``."""
     base = "+".join(step.plan.base for step in steps if step.plan.base)
     return replace(Plan.joined(step.plan for step in steps), base=base)
+
+
+def _effects(todo: Plan) -> list[str]:
+    return [*(change.text() for change in todo.changes), *todo.impact]
 
 
 def perform(job: Job, steps: Iterable[Step]) -> Plan:

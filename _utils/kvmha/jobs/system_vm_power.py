@@ -40,8 +40,15 @@ _LOCK_SECONDS = 5.0
 @looks
 def plan_stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Return the stop of ``vms``; raise Refused if others would stop too, or one would not."""
-    todo = _propose_stop(here, vms, force, pacemaker.require_cib(here.runner)).plan
-    ended = (cancellation(Path(folder).name, job) for folder, job in _giving_way(here, vms).items())
+    return plan_stop_in(here.runner, vms, _folders(here, vms), force)
+
+
+def plan_stop_in(
+    runner: Runner, vms: tuple[str, ...], folders: Sequence[str], force: bool = False
+) -> Plan:
+    """Do the same without the pillar, given the ``folders`` of the VMs."""
+    todo = _propose_stop(runner, vms, force, pacemaker.require_cib(runner)).plan
+    ended = (cancellation(Path(folder).name, job) for folder, job in _giving_way(folders).items())
     return replace(todo, impact=(*ended, *todo.impact))
 
 
@@ -49,17 +56,31 @@ def plan_stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> P
 def stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
     seconds = sum(stop_time.of_vm(here.vm(vm)) for vm in vms) / 1000
-    edit = partial(_propose_stop, here, vms, force)  # refuses to interrupt any other VM
-    cut = partial(cut_power, here.runner, vms if force else (), seconds, here.uri)
-    for folder in _giving_way(here, vms):
+    cut = partial(cut_power, here.runner, vms, seconds, here.uri) if force else None
+    return stop_with(here.runner, vms, _folders(here, vms), here.tell, cut)
+
+
+def stop_with(
+    runner: Runner,
+    vms: tuple[str, ...],
+    folders: Sequence[str],
+    tell: Callable[[str], None],
+    cut: Callable[[], None] | None = None,
+) -> Plan:
+    """Do the same without the pillar. A forced stop has ``cut``, which cuts the power."""
+    edit = partial(_propose_stop, runner, vms, bool(cut))  # refuses to interrupt any other VM
+    for folder in _giving_way(folders):
         with suppress(TimedOut):  # the stop ends it all the same
             lock.make_way(folder, "a stop")
-    return transition(here.runner, edit, allowing(), here.tell, meanwhile=cut)
+    return transition(runner, edit, allowing(), tell, meanwhile=cut or (lambda: None))
 
 
-def _giving_way(here: NodeContext, vms: Sequence[str]) -> dict[str, str]:
+def _folders(here: NodeContext, vms: Sequence[str]) -> list[str]:
+    return [here.cluster.folder_of(vm) for vm in here.cluster.vms if vm.name in vms]
+
+
+def _giving_way(folders: Sequence[str]) -> dict[str, str]:
     """Return the backups and proofs by folder. A VM whose storage hangs must still stop."""
-    folders = (here.cluster.folder_of(vm) for vm in here.cluster.vms if vm.name in vms)
     jobs, _ = at_once({folder: partial(lock.holder, folder) for folder in folders}, _LOCK_SECONDS)
     return {folder: job for folder, job in sorted(jobs.items()) if gives_way(job)}
 
@@ -70,10 +91,10 @@ def folders_in(here: NodeContext, todo: Plan) -> list[str]:
     return [here.cluster.folder_of(vm) for vm in here.cluster.vms if f"vm:{vm.name}" in due]
 
 
-def _propose_stop(here: NodeContext, vms: tuple[str, ...], force: bool, base: str) -> Proposal:
+def _propose_stop(runner: Runner, vms: tuple[str, ...], force: bool, base: str) -> Proposal:
     root = cib.parse(base)
     marked = [vm for vm in vms if settings.mark_stopped(primitive(root, vm))]
-    proposal = simulation.preview(here.runner, base, xml_text.text_of(root), only=_ids(vms))
+    proposal = simulation.preview(runner, base, xml_text.text_of(root), only=_ids(vms))
     known = dict(proposal.services)
     if staying := [vm for vm in vms if proposal.after.get(f"vm-{vm}")]:
         text = f"Pacemaker would not stop {', '.join(staying)} now"

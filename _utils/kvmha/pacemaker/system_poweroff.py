@@ -14,13 +14,13 @@ from kvmha.agents.state import POWEROFF, RUN
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
+from kvmha.pacemaker.poweroff_verb import OWN_PART
 
 log = logging.getLogger(__name__)
 
 FLAG = f"{RUN}/powering-off"
 _ACCEPTED = f"{RUN}/poweroff"  # has an empty file REQUEST@BOOTED for each, which needs no room
 UNIT = "kvmha-poweroff.service"
-OWN_PART = "finish-poweroff"  # the subcommand that the unit runs
 # Without default dependencies it outlives the system's shutdown, and can end one that hangs.
 _PROPERTIES = ("DefaultDependencies=no", "Restart=on-failure", "StartLimitIntervalSec=0")
 

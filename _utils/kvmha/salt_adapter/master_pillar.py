@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.jobs import attendant
 from kvmha.pillar import doubts, load
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar.document import digest, own_document
@@ -27,7 +28,10 @@ def own_pillar(
             hint="add the master to the pillar's top file, or specify a node that has the pillar: "
             "minion=ha-host1",
         )
-    return digest(document), load(document)
+    cluster = load(document)
+    if spec is None:
+        attendant.current().cluster = cluster
+    return digest(document), cluster
 
 
 def doubtful(pillar: Mapping[str, Any], spec: Mapping[str, Any] | None = None) -> list[Problem]:

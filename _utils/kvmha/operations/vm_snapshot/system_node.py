@@ -77,10 +77,11 @@ def plan_delete(here: NodeContext, vm: str, name: str) -> Plan:
     if not unfinished:
         checks.before_delete(machine, saved)
     size = values.rounded_size(catalogues.usage(here.cluster, machine.vm, catalogue).sizes[name])
-    text = f"taken {values.utc(saved.time)}, {size} to merge"
+    text = f"taken {values.utc(saved.time)}"
     change = Change(Action.DELETE, f"vm:{vm}:snapshot[{name}]", text, None, hits=(vm,))
     live = () if machine.running() is None else (f"{vm} keeps its data, and pauses briefly",)
-    return Plan((*unfinished.changes, change), impact=(*unfinished.impact, *live))
+    todo = Plan((*unfinished.changes, change), impact=(*unfinished.impact, *live))
+    return todo.noted(f"{size} to merge")  # it grows while the user reads the preview
 
 
 @lasts

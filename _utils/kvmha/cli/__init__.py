@@ -1,0 +1,1 @@
+"""The command ``kvmha`` on the master. See ADR 99."""

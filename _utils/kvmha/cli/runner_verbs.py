@@ -1,0 +1,119 @@
+"""Verbs, read from the source of the runner functions: importing them would import Salt."""
+
+from __future__ import annotations
+
+import ast
+import re
+import shlex
+from dataclasses import dataclass
+
+_KEYWORD = re.compile(r"``(\w+)=[A-Z]+``")  # how a docstring names those of ``**more``
+_PARAMETER = re.compile(r"^(?::param (?:\S+ )?(\w+):|(\w+)(?=\n ))(.*(?:\n +.+)*)", re.MULTILINE)
+_EXAMPLE = re.compile(r"^ +salt-run kvmha\.\w+(.*)", re.MULTILINE)
+_FUNCTION = re.compile(r"(?:salt-run |(?<=``))kvmha\.(?!sls)(\w+)")
+# For docstrings that leave out the arguments which most functions share.
+_USUAL = {
+    "allow": "Highest permitted disruption.",
+    "confirm": "The name that the preview asks for.",
+    "minion": "A node whose pillar is used; needed with several clusters.",
+    "pillar": "Pillar data for this run.",
+    "test": "Only show the plan.",
+}
+
+
+@dataclass(frozen=True)
+class Parameter:
+    """An argument of a runner function; ``types`` are the alternatives of its annotation."""
+
+    name: str
+    types: frozenset[str]
+    help: str = ""
+    is_required: bool = False
+    is_positional: bool = False
+
+    def is_text(self, value: str) -> bool:
+        """Return False if ``value`` must be read as YAML."""
+        collection = {"{": "dict", "[": "list"}.get(value[:1], "")
+        return "str" in self.types and self.types.isdisjoint({"bool", collection})
+
+
+@dataclass(frozen=True)
+class Verb:
+    """The runner ``function`` in ``module``. ``files`` is the help for its ``*paths``, if any."""
+
+    function: str
+    module: str
+    description: str
+    parameters: tuple[Parameter, ...]
+    files: str | None
+    examples: tuple[str, ...]
+
+
+def dashed(name: str) -> str:
+    """Return the verb or option for the ``name`` of a function or an argument."""
+    return name.replace("_", "-")
+
+
+def verbs_in(source: str, module: str) -> dict[str, Verb]:
+    """Return the public functions in ``source``, by verb."""
+    return {
+        dashed(node.name): _verb(node, module)
+        for node in ast.parse(source).body
+        if isinstance(node, ast.FunctionDef) and not node.name.startswith("_")
+    }
+
+
+def _verb(node: ast.FunctionDef, module: str) -> Verb:
+    text, _, rest = (ast.get_docstring(node) or "").partition("CLI Example")
+    helps = _USUAL | {it[1] or it[2]: _plain(it[3]) for it in _PARAMETER.finditer(text)}
+    paragraphs = _PARAMETER.sub("", text).replace(":return:", "Returns").split("\n\n")
+    examples = tuple(_EXAMPLE.findall(rest))
+    parameters = _parameters(node.args, helps, examples)
+    for name in _KEYWORD.findall(text) if node.args.kwarg else ():
+        more = Parameter(name, frozenset({"str"}), helps.get(name, "See above."))
+        parameters.setdefault(name, more)
+    return Verb(
+        node.name,
+        module,
+        "\n".join(filter(None, map(_plain, paragraphs))),
+        tuple(parameters.values()),
+        helps.get(node.args.vararg.arg, "") if node.args.vararg else None,
+        examples,
+    )
+
+
+def _parameters(
+    declared: ast.arguments, helps: dict[str, str], examples: tuple[str, ...]
+) -> dict[str, Parameter]:
+    """Only required arguments, a leading ``name``, and those of the examples go by position.
+
+    So a VM's name never becomes the ``confirm`` of ``stop``, or the ``reason`` of ``backup``.
+    """
+    lines = [shlex.split(example.partition("|")[0], comments=True) for example in examples]
+    required = len(declared.args) - len(declared.defaults)
+    bare = (sum("=" not in word and word[:1] != "-" for word in line) for line in lines)
+    positional = max(required, int([it.arg for it in declared.args[:1]] == ["name"]), *bare)
+    return {
+        it.arg: Parameter(
+            it.arg,
+            _types(it.annotation),
+            helps.get(it.arg, ""),
+            is_required=place < required,
+            is_positional=place < positional and it in declared.args,
+        )
+        for place, it in enumerate([*declared.args, *declared.kwonlyargs])
+    }
+
+
+def _types(annotation: ast.expr | None) -> frozenset[str]:
+    match annotation:
+        case ast.BinOp(left=left, right=right):
+            return _types(left) | _types(right)
+        case ast.Name(id=name) | ast.Subscript(value=ast.Name(id=name)):
+            return frozenset({name})
+    return frozenset()
+
+
+def _plain(text: str) -> str:
+    line = _FUNCTION.sub(lambda it: f"kvmha {dashed(it[1])}", " ".join(text.split()))
+    return line.replace("``", "").replace("--out=json", "--json").replace(" Default: False.", "")

@@ -1,0 +1,49 @@
+"""Passing ``poweroff`` and ``continue-without`` to the hosts. As there, they take no lock."""
+
+from __future__ import annotations
+
+import argparse
+from typing import Any
+
+from kvmha.cli import system_node
+from kvmha.core.disruption import Disruption
+from kvmha.core.errors import Refused
+from kvmha.core.unknown import Unknown
+from kvmha.jobs import attendant
+from kvmha.jobs.system_nodes import Nodes, required
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.spec.rule_helpers import known
+
+
+def perform(master: Master, verb: str, given: argparse.Namespace) -> dict[str, Any]:
+    """Return the ``lines`` that the hosts print for ``verb``."""
+    nodes = Nodes.of(master, *master.cluster(None))
+    work = {"poweroff": _poweroff, "continue-without": _continue_without}[verb]
+    return {"lines": work(nodes, given)}
+
+
+def _poweroff(nodes: Nodes, given: argparse.Namespace) -> list[str]:
+    """Ask every host, because each reaches only those that are online in its Pacemaker."""
+    function = system_node.poweroff if given.yes else system_node.plan_poweroff
+    answers = nodes.try_each(nodes.minions, function, given.within)
+    heard = [it for it in answers.values() if not isinstance(it, Unknown)]
+    lines = dict.fromkeys(line for it in heard or required(answers).values() for line in it)
+    others = (f"{node}: {it.reason}" for node, it in answers.items() if isinstance(it, Unknown))
+    return [*lines, *others]
+
+
+def _continue_without(nodes: Nodes, given: argparse.Namespace) -> list[str]:
+    for host in given.hosts:
+        if host not in nodes.minions:
+            raise Refused(f"the pillar has no node {host!r}", hint=known(host, nodes.minions))
+    survivor = next((node for node in nodes.minions if node not in given.hosts), None)
+    if not survivor:
+        raise Refused("no host would be left", hint="name only the hosts that have not returned")
+    if (user := attendant.current()).can_be_asked:
+        names = ",".join(given.hosts)
+        text, impact = f"{survivor} fences {names}", Disruption.RESOURCE_RESTART
+        if given.is_off:
+            text = f"{survivor} takes {names} for off, which destroys data if that is wrong"
+            impact = Disruption.DATA_LOSS
+        user.ask(f"{text}. Then the VMs start.", (), impact, names)
+    return [*nodes.ask(survivor, system_node.continue_without, tuple(given.hosts), given.is_off)]

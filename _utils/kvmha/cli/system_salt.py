@@ -1,0 +1,94 @@
+"""Running ``salt-run`` in this process, where its jobs can ask the user."""
+# ruff: noqa: PLC0415 - without Salt, the command says so
+
+from __future__ import annotations
+
+import argparse
+import gc
+import sys
+import termios
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from importlib import import_module
+from importlib.util import find_spec
+
+from kvmha.cli import system_completion as completion
+from kvmha.core import printable
+from kvmha.core.errors import KvmhaError
+from kvmha.core.garbage import seldom_collected
+from kvmha.core.salt_commands import fetch_modules
+from kvmha.jobs import attendant
+
+
+def run(words: Sequence[str], options: argparse.Namespace) -> None:
+    """Do what ``salt-run`` does with ``words``; a failure ends the process."""
+    with _as_salt_run(words, options):
+        from salt.scripts import salt_run
+
+        salt_run()
+    # Each of our runner files imports this. Salt exits with 0 if it finds none of them.
+    if "kvmha.salt_adapter.loading" not in sys.modules:
+        raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
+
+
+def run_on_hosts(verb: str, options: argparse.Namespace) -> None:
+    """Have the hosts perform a verb that is no runner function, and end the process."""
+    with _as_salt_run([], options):
+        from salt.cli.run import SaltRun
+        from salt.output import display_output
+        from salt.utils.verify import check_user
+
+        from kvmha.cli.system_master import perform
+        from kvmha.jobs.system_salt_run import answer_of
+
+        salt_run = SaltRun()
+        salt_run.parse_args()
+        opts = salt_run.config
+        if not check_user(opts["user"]):
+            raise KvmhaError("this command needs root", hint="run it with sudo")
+        answer = answer_of(opts, perform, None, options.minion, verb=verb, given=options)
+        status = int("problems" in answer)
+        text = "\n".join(answer["problems" if status else "lines"])
+        display_output(answer | {"retcode": status} if options.out else text, opts=opts)
+        salt_run.exit(status)
+
+
+@contextmanager
+def _as_salt_run(words: Sequence[str], options: argparse.Namespace) -> Iterator[None]:
+    if not find_spec("salt"):
+        hint = "use the command on the Salt master; only kvmha check FILE works without one"
+        raise KvmhaError(f"{sys.executable} has no Salt", hint=hint)
+    _import_salt()
+    passed = {"out": options.out, "config-dir": options.config_dir, "log-level": options.log_level}
+    # By this name, runner functions know that the call is local: see ``own_path``.
+    sys.argv = ["salt-run", *(f"--{key}={it}" for key, it in passed.items() if it), *words]
+    confirms = getattr(options, "yes", False)
+    is_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stderr))
+    user = attendant.Attendant(_answer if is_terminal and not confirms else None, confirms)
+    try:
+        with attendant.present(user):
+            yield
+    finally:
+        if cluster := user.cluster:
+            names = completion.Names(
+                tuple(vm.name for vm in cluster.vms),
+                tuple(node.name for node in cluster.nodes),
+                tuple(node.minion_id for node in cluster.nodes),
+            )
+            config = completion.config_dir(options.config_dir)
+            completion.remember(config, cluster.cluster.name, names)
+
+
+def _import_salt() -> None:
+    """Keep the garbage collector off Salt's code. That saves the time which the parser took."""
+    with seldom_collected():
+        for name in ("salt.scripts", "salt.cli.run", "salt.runner"):
+            import_module(name)
+        gc.freeze()
+
+
+def _answer(question: str) -> str:
+    termios.tcflush(sys.stdin, termios.TCIFLUSH)  # what was typed ahead is no answer
+    sys.stderr.write(printable.text(question))
+    sys.stderr.flush()
+    return sys.stdin.readline()

@@ -1,0 +1,55 @@
+"""The master's command as it is installed, and its completion in bash and zsh."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import kvmha
+from kvmha.cli.system_completion import Names, remember
+from tests.conftest import ROOT
+from tests.installation import install_wheel
+from tests.terminal import Terminal
+
+PATH = f"{ROOT / '_bin'}:{Path(sys.executable).parent}:{os.environ['PATH']}"
+SHELLS = {"bash": ("--norc", "unset HISTFILE"), "zsh": ("-f", "autoload compinit; compinit -uD")}
+
+
+@pytest.mark.parametrize("shell", SHELLS)
+def test_verbs_options_vms_and_hosts_are_completed(shell, tmp_path):
+    (tmp_path / "kvmha/alpha").mkdir(parents=True)
+    remember(tmp_path, "alpha", Names(("web1", "db1"), ("west", "east")))
+    option, setup = SHELLS[shell]
+    env = {"PATH": PATH, "SALT_CONFIG_DIR": str(tmp_path)}
+    with Terminal(shell, option, columns=200, env=env) as terminal:
+        terminal.type(f'stty echo; {setup}; eval "$(kvmha completion {shell})"; echo ready$?\n')
+        terminal.until("ready0")
+        terminal.type("kvmha mov\tdb1,w\t--to w\t--te\t")
+        terminal.until("kvmha move-vm db1,web1 --to west --test", timeout=60)
+
+
+def test_help_imports_neither_salt_nor_the_pillar():
+    env = {"PATH": PATH, "PYTHONPROFILEIMPORTTIME": "1"}
+    done = subprocess.run(["kvmha", "stop", "-h"], env=env, capture_output=True, check=True)
+    imported = set(done.stderr.decode().split())
+    assert "kvmha.cli" in imported and not imported & {"salt", "lxml", "yaml", "kvmha.spec"}
+
+
+@pytest.mark.slow
+def test_the_wheel_has_a_script_and_a_launcher_that_finds_a_onedir(tmp_path):
+    site, onedir = install_wheel(tmp_path), tmp_path / "onedir"
+    script = subprocess.check_output([site / "bin/kvmha"], env={"PYTHONPATH": site}, text=True)
+    assert "stop-vm" in script
+    (onedir / "bin").mkdir(parents=True)
+    for name in ("salt-run", "bin/python3"):
+        (onedir / name).touch(0o755)
+    (onedir / "bin/python3").write_text(f'#!/bin/sh\necho onedir\nexec {sys.executable} "$@"\n')
+    (tmp_path / "salt-run").symlink_to(onedir / "salt-run")
+    (tmp_path / "kvmha").symlink_to(site / "kvmha/_salt/_bin/kvmha")
+    env = {"PATH": f"{tmp_path}:/usr/bin"}
+    printed = subprocess.check_output(["kvmha", "--version"], env=env, text=True)
+    assert printed == f"onedir\nonedir\nkvmha {kvmha.__version__}\n"

@@ -1,0 +1,129 @@
+"""The command on the master: its help, and the arguments that Salt reads from its words."""
+
+from __future__ import annotations
+
+import re
+import shlex
+
+import pytest
+from salt.utils.args import parse_input
+
+from kvmha.cli import overview, system_salt
+from kvmha.cli.runner_verbs import verbs_in
+from kvmha.cli.system_main import all_verbs, main
+from kvmha.command.system_entry import master_command
+from kvmha.command.verbs import HOST_VERBS
+from scripts.salt_functions import modules
+
+VERBS = all_verbs()
+
+
+@pytest.fixture(autouse=True)
+def calls(monkeypatch):
+    """Return the calls that would reach Salt, as its own parser reads them."""
+    made = []
+
+    def run(words, _options):
+        texts, function, *rest = words
+        no_parse = texts.removeprefix("--no-parse=").split(",")
+        made.append((function, *parse_input(rest, condition=False, no_parse=no_parse)))
+
+    monkeypatch.setattr(system_salt, "run", run)
+    monkeypatch.setattr(system_salt, "run_on_hosts", lambda verb, _: made.append((verb,)))
+    monkeypatch.setattr("kvmha.cli.system_main.all_verbs", lambda: VERBS)
+    return made
+
+
+def test_one_screen_has_every_function_and_every_verb_of_the_hosts():
+    text = overview.text(VERBS)
+    functions = {it.name.replace("_", "-") for file in modules("_runners") for it in file.functions}
+    assert {*functions, *HOST_VERBS} <= set(text.split())
+    assert len(text.splitlines()) < 24 and max(map(len, text.splitlines())) < 80
+
+
+def test_a_function_in_a_new_file_is_a_verb():
+    assert re.search("VMs +new-vm", overview.text(verbs_in("def new_vm(name): ...", "kvmha_new")))
+
+
+def test_each_help_is_plain_and_its_examples_are_accepted(capsys):
+    for name, verb in VERBS.items():
+        if verb and name != "check":
+            with pytest.raises(SystemExit, match="0"):
+                main(["help", name])
+            assert not re.search("``|:param|:return|code-block", capsys.readouterr().out), name
+            assert all(parameter.help for parameter in verb.parameters), name
+            for example in verb.examples:
+                assert main([name, *shlex.split(example.partition("|")[0], comments=True)]) == 0
+
+
+@pytest.mark.parametrize("text", ["010", "no", "22:00", "{a: b}", "test=1", "=ä #1", "a\nb", ""])
+def test_text_stays_text(calls, text):
+    main(["snapshot-vm", "010", "--description", text, "no"])
+    main(["snapshot_vm", "name=010", "snapshot=no", f"description={text}"])
+    named = {"name": "010", "snapshot": "no", "description": text}
+    assert calls == [("kvmha.snapshot_vm", [], named)] * 2
+
+
+@pytest.mark.parametrize(
+    ("line", "named"),
+    [
+        (
+            "deploy allow='{data_loss: [a]}' test=True",
+            {"allow": {"data_loss": ["a"]}, "test": True},
+        ),
+        ("status drift=False --silent 3", {"drift": False, "silent": 3}),
+        ("adopt-vm --test a from=b", {"name": "a", "from": "b", "test": True}),
+        ("check", {}),
+    ],
+)
+def test_other_values_get_their_types(calls, line, named):
+    assert main(shlex.split(line)) == 0 and calls[0][1:] == ([], named)
+
+
+@pytest.mark.parametrize(
+    ("line", "error"),
+    [
+        ("start web1 --yes", "kvmha start-vm web1"),
+        ("stop alpha", "kvmha stop-vm alpha"),
+        ("backup web1", "kvmha backup-vm web1"),
+        ("stop-vm web1 web1", "unexpected argument 'web1'"),
+        ("stop-vm", "VM is missing"),
+        ("deploy tets=True", "did you mean --test?"),
+        ("deploy --tes", "did you mean --test?"),
+        ("deploy --test test=False", "test is given twice"),
+        ("deplyo", "did you mean deploy?"),
+        ("poweroff --within 5min", "--test --yes is required"),
+    ],
+)
+def test_a_doubtful_line_runs_nothing(calls, capsys, line, error):
+    assert main(line.split()) == 2 and not calls
+    assert error in capsys.readouterr().err
+
+
+@pytest.fixture
+def installed(tmp_path):
+    (tmp_path / "kvmha").touch(0o755)
+    return tmp_path / "kvmha"
+
+
+@pytest.mark.parametrize(
+    ("line", "called"),
+    [
+        ("vms", "kvmha.vms"),
+        ("start-vm a", "kvmha.start_vm"),
+        ("stop-vm a --yes", "kvmha.stop_vm"),
+        ("start --yes", "kvmha.start"),
+        ("poweroff --within 5min --test", "poweroff"),
+        ("continue-without a b --is-off", "continue-without"),
+    ],
+)
+def test_a_hosts_line_works_on_the_master_but_never_leaves_a_host(calls, installed, line, called):
+    assert main(line.split()) == 0 and calls[0][0] == called
+    assert master_command(line.split(), [installed]) is None
+
+
+def test_a_host_that_is_the_master_passes_on_other_lines(installed):
+    for line in ("", "--help", "deploy", "vms --json", "start", "start-vm a,b"):
+        assert master_command(line.split(), [installed]) == installed
+    assert master_command(["finish-poweroff"], [installed]) is None
+    assert master_command(["deploy"], [installed.with_name("absent")]) is None
