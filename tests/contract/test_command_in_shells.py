@@ -1,4 +1,4 @@
-"""The master's command as it is installed, and its completion in bash and zsh."""
+"""The command as it is installed, and its completion in bash and zsh."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ import pytest
 
 import kvmha
 from kvmha.cli.system_completion import Names, remember
+from kvmha.host import desired_runtime
+from kvmha.host import system_library as library
 from tests.conftest import ROOT
 from tests.installation import install_wheel
 from tests.terminal import Terminal
@@ -37,6 +39,14 @@ def test_help_imports_neither_salt_nor_the_pillar():
     done = subprocess.run(["kvmha", "stop", "-h"], env=env, capture_output=True, check=True)
     imported = set(done.stderr.decode().split())
     assert "kvmha.cli" in imported and not imported & {"salt", "lxml", "yaml", "kvmha.spec"}
+
+
+def test_the_hosts_command_runs_from_the_librarys_copy(tmp_path):
+    library.write(tmp_path / "library.zip")
+    for path, text in desired_runtime.scripts(sys.executable, []).items():
+        (tmp_path / Path(path).name).write_text(text.replace(desired_runtime.FOLDER, str(tmp_path)))
+    argv = ["sh", tmp_path / "kvmha", "poweroff", "--within", "5min", "--test"]
+    assert "would power off" in subprocess.check_output(argv, text=True)
 
 
 @pytest.mark.slow

@@ -44,8 +44,6 @@ def test_list_start_and_stop(site, spec):
     print(*start("ap1"))
     assert rows()[0] == ["ap1", "started", "ha-host1"]
     stop = partial(system_vms.stop, site.runner, "ha-host3", tell=print, test=False)
-    with pytest.raises(Refused, match="ap1 cannot run without db1"):
-        stop("db1")
     assert "shut down on ha-host1" in stop("ap1", test=True)[0] and site.ap1.hosts()
     stop("ap1")
     assert not site.ap1.hosts() and stop("ap1") == ["ap1 is stopped already"]

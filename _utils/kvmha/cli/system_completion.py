@@ -60,7 +60,7 @@ def _names(placeholder: object, prefix: str, **_: object) -> list[str]:
     found: list[str] = []
     for path in config_dir().glob(f"kvmha/*/{_FILE}"):
         with suppress(KvmhaError, OSError):
-            names = records.parse(Names, files.read(path), path) or Names()
+            names = records.parse_cache(Names, files.read(path), path) or Names()
             kinds = {VM: names.vms, HOST: names.hosts, MINION: names.minions}
             found += kinds.get(str(placeholder), ())
     return [earlier + name for name in found if name not in earlier.split(",")]
