@@ -16,12 +16,12 @@ from tests.salt.own_master import Site
 
 KVMHA = ROOT / "_bin/kvmha"
 GOAL = 0.3  # seconds, for help and completion
-_TAB = f"_ARGCOMPLETE=1 COMP_POINT=99 COMP_LINE='kvmha {{}}' {KVMHA} 8>&1"
+_TAB = f"_ARGCOMPLETE=1 COMP_POINT=${{#line}} COMP_LINE=$line {KVMHA} 8>&1"
 _QUICK = {
     "--help": f"{KVMHA} --help",
     "move-vm --help": f"{KVMHA} move-vm --help",
-    "sto<Tab>": _TAB.format("sto"),
-    "stop-vm w<Tab>": _TAB.format("stop-vm w"),
+    "sto<Tab>": f"line='kvmha sto'; {_TAB} | grep -q stop-vm",
+    "stop-vm w<Tab>": f"line='kvmha stop-vm w'; {_TAB} | grep -q web1",
 }
 _VERBS = ("schema", "backups", "drills")  # short ones, where the command's own time shows most
 
