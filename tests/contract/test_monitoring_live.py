@@ -37,8 +37,9 @@ def node():
 
 
 @pytest.fixture
-def spec(example, changed):
+def spec(example, changed, monkeypatch):
     """A cluster whose first node is there alone; its SBD disk is not there."""
+    monkeypatch.setattr(monitoring.usage, "of_host", lambda _: {})  # it has no libvirt
     return load(changed(example("lab"), {"monitoring": {"metrics": True}}))
 
 

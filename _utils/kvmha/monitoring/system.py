@@ -39,6 +39,7 @@ from kvmha.storage import system_marks as marks
 from kvmha.vms import system_backup_state as backups
 from kvmha.vms.libvirt import migration_default
 from kvmha.vms.libvirt.system_migration_default import on_this_host
+from kvmha.vms.usage import system as usage
 
 _ROOT = Path("/")
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
@@ -128,6 +129,7 @@ def observe(
         "drift-sbd": lambda: len(sbd.plan_node(runner, spec, settings.sbd_config).changes),
         "drift-running": lambda: _running_drift(runner, spec),
         "multipath": lambda: storage.paths(runner, DISK_SECONDS),
+        "usage": lambda: usage.of_host(runner) if spec.vms else {},
         "proofs": lambda: marks.read_proofs(spec) if calm else {},
         "backups": lambda: backups.histories(spec) if calm else {},
         **{disk: partial(sbd.read_disk, disk) for disk in spec.fencing.disks},
@@ -155,6 +157,7 @@ def observe(
         unreachable=attempt("storage-watch", storage.unreachable, {}),
         paths=read.get("multipath", {}),
         used={mount: share for mount, share in used.items() if share is not None},
+        usage=read.get("usage", {}),
         errors=tuple(errors),
         seconds=round(time.monotonic() - began, 3),
     )

@@ -37,6 +37,12 @@ def guest_processes() -> list[tuple[str, int]]:
     return found
 
 
+def process_of(vm: str) -> Path | None:
+    """Return the folder in /proc that libvirt has noted for the QEMU of ``vm``, if any."""
+    number = (files.read(_LIBVIRTS / f"{vm}.pid") or "").strip()
+    return Path("/proc", number) if number.isdecimal() else None
+
+
 def without_libvirt() -> Iterator[str]:
     """Yield program and process of each virtual machine that libvirt does not keep.
 

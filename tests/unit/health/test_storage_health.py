@@ -149,6 +149,7 @@ def test_metrics_are_written_while_a_disk_hangs(host, spec, monkeypatch):
     released = threading.Event()
     monkeypatch.setattr(sbd, "read_disk", lambda _path: released.wait(600))
     monkeypatch.setattr(monitoring, "DISK_SECONDS", 5)
+    monkeypatch.setattr(monitoring.usage, "of_host", lambda _: {})
     observed = monitoring.observe(Host(), spec, SETTINGS)
     released.set()
     text = monitoring.render(spec, replace(observed, used={"/srv/vmstore": 0.93}))

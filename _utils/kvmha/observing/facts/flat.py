@@ -51,6 +51,8 @@ def flatten(aspects: Aspects) -> dict[str, Any]:
             flat[_RUNNING[aspect]] = flat.pop("running")
     for name in (*_PREFIXES, "unexamined", "pillar_error"):
         del flat[name]
+    if not flat["usage"]:  # only the list of VMs asks for it
+        del flat["usage"]
     flat["transitions"] = {**flat.pop("scheduled"), **flat["transitions"]}
     return flat | {
         "heartbeats": {**flat["cpu_times"], **flat["heartbeats"]},

@@ -32,19 +32,22 @@ def observe(
     settle: float = 0.0,
     planned: bool = False,
     all_drift: bool = False,
+    usage: bool = False,
 ) -> ObservedNode:
     """Return the ``aspects`` of this node; one that fails or takes over ``seconds`` is unknown.
 
     ``seconds`` defaults to ``deadlines.check``. With ``vms``, no files of other VMs are read.
     ``settle`` is how long to wait first for a start, stop or migration. With ``planned``, pending
     changes are those after a deployment. ``all_drift`` includes the slow comparisons.
-    Writes only the test block of each filesystem.
+    ``usage`` measures the VMs. Writes only those readings, and the test block of each filesystem.
     """
     node, differs = _as_node(here) if isinstance(here, Minion) else (here, "")
     spec = node.cluster
     if vms is not None:
         spec = replace(spec, vms=tuple(vm for vm in spec.vms if vm.name in vms))
-    look = Look(node, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, differs)
+    look = Look(
+        node, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, differs, usage
+    )
     later = [aspect for aspect in _LATER if aspect in aspects]
     together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}
     # Each thread has its own memory, so that the table of mounts is not read for every VM.

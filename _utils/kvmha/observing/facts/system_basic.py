@@ -28,6 +28,7 @@ from kvmha.salt_adapter.modules import at_work
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_paused import by_io_error
+from kvmha.vms.usage.system import measure
 
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 
@@ -77,12 +78,13 @@ def await_transitions(look: Look, seconds: float) -> None:
 
 def hypervisor(look: Look) -> Hypervisor:
     """Ask libvirt for all domains at once."""
-    domains = Libvirt(look.runner, look.here.uri).domains().values()
-    unheard = {vm.name for vm in look.spec.vms if vm.heartbeat != "serial"}
+    domains = Libvirt(look.runner, look.here.uri).domains(traffic=look.usage).values()
+    unheard = {vm.name for vm in look.spec.vms if vm.heartbeat != "serial" and not look.usage}
     return Hypervisor(
         {it.name: it.state for it in domains},
         by_io_error() if any(it.state == "paused" for it in domains) else (),
         {it.name: it.cpu_time for it in domains if it.active and it.name in unheard},
+        measure(domains) if look.usage else {},
     )
 
 

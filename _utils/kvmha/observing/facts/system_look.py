@@ -23,6 +23,7 @@ class Look:
     planned: bool = False
     all_drift: bool = False
     pillar_error: str = ""
+    usage: bool = False
 
     @property
     def runner(self) -> Runner:

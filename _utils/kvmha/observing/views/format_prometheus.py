@@ -21,7 +21,7 @@ class Sample:
 
 @dataclass(frozen=True)
 class Metric:
-    """A gauge: what it is called, what it means, and its samples, at most one for each labels."""
+    """A gauge, or a counter if its name ends in ``_total``. No two samples have the same labels."""
 
     name: str
     help: str
@@ -37,7 +37,8 @@ def render(metrics: Iterable[Metric], labels: Mapping[str, str]) -> str:
     for metric in metrics:
         if not metric.samples:
             continue
-        lines += [f"# HELP {metric.name} {_help(metric.help)}", f"# TYPE {metric.name} gauge"]
+        kind = "counter" if metric.name.endswith("_total") else "gauge"
+        lines += [f"# HELP {metric.name} {_help(metric.help)}", f"# TYPE {metric.name} {kind}"]
         lines += [
             f"{metric.name}{_labels({**labels, **sample.labels})} {_value(sample.value)}"
             for sample in metric.samples

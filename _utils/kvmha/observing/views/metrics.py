@@ -14,11 +14,13 @@ from kvmha.core.values import timestamp
 from kvmha.notifications.format_message import Delay
 from kvmha.observing.facts import failover_result
 from kvmha.observing.views.format_prometheus import Metric, Sample
+from kvmha.observing.views.usage_metrics import usage_metrics
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, PROOF, History
+from kvmha.vms.usage.readings import VmUsage
 
 _PHASES = ("seconds", "detection", "fencing", "start")
 
@@ -49,6 +51,7 @@ class Observed:
     backups_error: str = ""  # of vm_backups.directory
     time: float = 0.0
     undelivered: Mapping[str, Delay] = field(default_factory=dict)
+    usage: Mapping[str, VmUsage] = field(default_factory=dict)
 
 
 def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
@@ -59,6 +62,7 @@ def metrics(spec: ClusterSpec, observed: Observed) -> list[Metric]:
         *_fencing(observed),
         *_storage(observed),
         *_backups(spec, observed),
+        *usage_metrics(observed.usage),
         _gauges(
             "kvmha_undelivered_seconds", "Age of the oldest notification that waits.", "to",
             {to: delay.seconds for to, delay in observed.undelivered.items()},

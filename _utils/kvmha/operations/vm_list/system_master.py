@@ -6,18 +6,20 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from kvmha.calls.system_node_calls import vms_named
-from kvmha.core import printable, values
+from kvmha.core import printable, serialize, values
 from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
 from kvmha.jobs.system_gather import snapshot_of
 from kvmha.jobs.system_nodes import Nodes, Wait
-from kvmha.observing.facts.aspects import Aspect, Crm, known
+from kvmha.observing.facts.aspects import Aspect, Crm, Hypervisor, known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.vm_list.system_node import Details, Overview, is_at_rest, overview
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.schema import Vm
+from kvmha.vms.usage.readings import VmUsage
 
 _COLUMNS = ("vm", "state", "host", "addresses", "memory", "disks (used/size)", "last backup")
+_USAGE = ("up on host", "resident", "CPUs busy", "disk I/O", "network", "average of")
 
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
@@ -85,8 +87,15 @@ def _row(snapshot: Snapshot, vm: Vm, found: Details) -> dict[str, Any]:
         "disk_size": sum(disk.size for disk in vm.disks),
         "disk_used": found.used,
         "last_backup": (history.backups.good.time or None) if history else None,
+        "usage": _usage(snapshot, vm.name),
         "unknown": reasons,
     }
+
+
+def _usage(snapshot: Snapshot, vm: str) -> dict[str, Any] | None:
+    """During a migration, the older of the two processes counts."""
+    found = [it.usage[vm] for it in snapshot.each(Hypervisor).values() if vm in it.usage]
+    return serialize.to_dict(min(found, key=lambda it: it.start_time)) if found else None
 
 
 def _state(snapshot: Snapshot, vm: str) -> str | Unknown:
@@ -126,6 +135,11 @@ def text(answer: Mapping[str, Any]) -> str:
             f"{'?' if vm['disk_used'] is None else values.rounded_size(vm['disk_used'])}"
             f"/{values.rounded_size(vm['disk_size'])}",
             f"{values.age(answer['time'] - vm['last_backup'])} ago" if vm["last_backup"] else "-",
+            *(
+                serialize.from_dict(VmUsage, vm["usage"]).cells()
+                if vm["usage"]
+                else ["-"] * len(_USAGE)
+            ),
         )
         for name, vm in answer["vms"].items()
     ]
@@ -134,4 +148,8 @@ def text(answer: Mapping[str, Any]) -> str:
         for reason in vm["unknown"]:
             reasons.setdefault(reason, []).append(name)
     notes = [f"{printable.some(names, 5)}: {reason}" for reason, names in reasons.items()]
-    return "\n".join([*table([_COLUMNS, *rows]), *notes]) if rows else "The pillar has no VMs."
+    return (
+        "\n".join([*table([_COLUMNS + _USAGE, *rows]), *notes])
+        if rows
+        else "The pillar has no VMs."
+    )

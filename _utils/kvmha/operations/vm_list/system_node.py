@@ -47,7 +47,7 @@ class Overview:
 def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
     """Return this node's share of the list of ``vms``, or of all."""
     named = [vm for vm in here.cluster.vms if not vms or vm.name in vms]
-    node = facts.observe(here, _NEEDS, vms=vms or None)
+    node = facts.observe(here, _NEEDS, vms=vms or None, usage=True)
     if node.is_dc and not is_at_rest(node.require(Crm), named):
         more = facts.observe(here, frozenset({Aspect.SCHEDULE, Aspect.ADOPTION}))
         node = replace(node, schedule=more.schedule, adoption=more.adoption)

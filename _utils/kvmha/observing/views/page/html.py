@@ -54,6 +54,7 @@ def of_cluster(overview: Overview) -> str:
         storage=overview.storage(),
         vms=vms[:shown],
         more_vms=vms[shown:],
+        usage=overview.usage(),
         events=overview.events(),
         key=key.key(),
         picture=inline(topology.drawn(scene, "now", f"Cluster {status.cluster}")),

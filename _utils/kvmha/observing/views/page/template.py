@@ -71,6 +71,8 @@ _CELLS = """\
 <ul class="problems" role="list">{% for line in lines %}<li>{{ line }}</li>{% endfor %}</ul>
 {% endmacro %}
 {% set vm_heads = ("VM", "State", "Host", "Memory", "Last backup", "Last proof") %}
+{% set usage_heads = (
+"VM", "Host", "Up on host", "Resident memory", "CPUs busy", "Disk I/O", "Network", "Average of") %}
 """
 
 STATUS = (
@@ -94,6 +96,11 @@ STATUS = (
 {{ cells("Virtual machines", vm_heads, vms, "even") }}
 {% if more_vms %}<details><summary>and {{ more_vms|length }} more</summary>
 {{ cells("More virtual machines", vm_heads, more_vms, "even") }}</details>{% endif %}
+</div></section>{% endif %}
+{% if usage %}<section id="usage"><h2>Usage</h2><div class="card">
+{{ cells("Usage", usage_heads, usage[:10], "even") }}
+{% if usage[10:] %}<details><summary>and {{ usage[10:]|length }} more</summary>
+{{ cells("More usage", usage_heads, usage[10:], "even") }}</details>{% endif %}
 </div></section>{% endif %}
 <section id="events"><h2>Last events</h2><div class="card">
 {% if events %}{{ cells("Last events", ("Time (UTC)", "Age", "Event"), events, "log") }}

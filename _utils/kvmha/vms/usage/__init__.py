@@ -1,0 +1,1 @@
+"""The CPU, memory and I/O that running VMs use."""

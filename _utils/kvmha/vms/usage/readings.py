@@ -1,0 +1,85 @@
+"""The counters of a running VM, and the rates between two readings."""
+
+from __future__ import annotations
+
+from dataclasses import astuple, dataclass, field
+
+from kvmha.core.values import age, rounded_size
+
+_SHORTEST_PERIOD = 5.0  # seconds
+
+
+@dataclass(frozen=True)
+class Counters:
+    """Seconds of ``cpu`` time, and bytes; or the same for each second. None is unknown."""
+
+    cpu: float | None = 0.0
+    disk_read: float | None = 0.0
+    disk_written: float | None = 0.0
+    network_received: float | None = 0.0
+    network_sent: float | None = 0.0
+
+
+@dataclass(frozen=True)
+class Reading:
+    """The ``totals`` of a QEMU process when it was ``seconds`` old."""
+
+    seconds: float = 0.0
+    totals: Counters = field(default_factory=Counters)
+
+    def rates_since(self, earlier: Reading) -> Counters:
+        """A total that has fallen, as after the removal of a network card, has no rate."""
+        period = self.seconds - earlier.seconds
+
+        def rate(old: float | None, new: float | None) -> float | None:
+            if old is None or new is None or new < old or period <= 0:
+                return None
+            return round((new - old) / period, 3)
+
+        return Counters(*map(rate, astuple(earlier.totals), astuple(self.totals)))
+
+
+@dataclass(frozen=True)
+class Readings:
+    """Rates count from ``base``. The process is known by the clock tick at which it ``started``."""
+
+    started: int
+    base: Reading = field(default_factory=Reading)
+    last: Reading = field(default_factory=Reading)
+
+    def after(self, reading: Reading) -> Readings:
+        """Return these with ``reading``, unless it follows the last one too closely for a rate."""
+        if reading.seconds < self.last.seconds + _SHORTEST_PERIOD:
+            return self
+        return Readings(self.started, self.last, reading)
+
+
+@dataclass(frozen=True)
+class VmUsage:
+    """A VM since it started on this host, or migrated to it, at the epoch ``start_time``.
+
+    It takes ``host_memory`` bytes there. ``rates`` are averages of the last ``period`` seconds.
+    """
+
+    start_time: int
+    seconds_on_host: float
+    host_memory: int
+    totals: Counters
+    rates: Counters
+    period: float
+
+    def cells(self) -> tuple[str, ...]:
+        """Return time on the host, memory, busy CPUs, disk I/O, network I/O and period as texts."""
+        rates = self.rates
+        return (
+            age(self.seconds_on_host),
+            rounded_size(self.host_memory),
+            "?" if rates.cpu is None else f"{rates.cpu:.2f}",
+            _both_ways(rates.disk_read, rates.disk_written),
+            _both_ways(rates.network_received, rates.network_sent),
+            age(self.period),
+        )
+
+
+def _both_ways(one: float | None, other: float | None) -> str:
+    return "?" if one is None or other is None else f"{rounded_size(round(one + other))}/s"
