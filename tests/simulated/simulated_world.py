@@ -36,6 +36,7 @@ from kvmha.vms import system_lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
+from tests.simulated.simulated_clones import NodeWithClones
 from tests.simulated.simulated_fencing import NodeWithFencing
 from tests.simulated.simulated_fsck import NodeWithFsck
 from tests.simulated.simulated_imports import NodeWithImports
@@ -60,6 +61,7 @@ class Minion(
     NodeWithNotifications,
     NodeWithFsck,
     NodeWithImports,
+    NodeWithClones,
     NodeWithRestores,
     NodeWithSnapshots,
     NodeWithVms,

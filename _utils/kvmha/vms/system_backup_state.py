@@ -49,7 +49,7 @@ def jobs(spec: ClusterSpec, node: str, running: Collection[str]) -> dict[str, st
     found = {}
     for vm, folder in _folders(spec):
         if vm in running and (folder / SCRATCH).exists():
-            found[vm] = "an interrupted backup"
+            found[vm] = "an interrupted backup or clone"
     for filesystem in spec.storage.filesystems:
         if filesystem.mount in host.mounts():
             answers.before_reading(spec, filesystem)

@@ -139,7 +139,7 @@ def test_a_node_reads_histories_and_jobs_from_the_folders(cluster, tmp_path, mon
         vm_lock(f"{tmp_path}/other1", "a backup on ha-host2"),
     ):
         jobs = system_backup_state.jobs(cluster, "ha-host1", ["ap1", "db1"])
-    assert jobs == {"db1": "an interrupted backup", "off1": "a restore on ha-host1"}
+    assert jobs == {"db1": "an interrupted backup or clone", "off1": "a restore on ha-host1"}
 
 
 def test_a_vm_has_its_own_settings(document, changed):

@@ -44,7 +44,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     hint = "(hint: shut it down there, or restore with to=NAME)"
     others = [host for host in snapshot.hosts(name) if host not in managed]
     refuse([f"{name} runs on {host}, and not as a VM of the pillar {hint}" for host in others])
-    node = _node(job, name)
+    node = node_with_storage(job, name)
     seen = job.ask(node, system_node.preview, request)
     todo, request = seen.plan, replace(request, backup=printable.line(seen.backup))
     entry |= printable.data(seen.entry, printable.line)
@@ -73,7 +73,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     )
 
 
-def _node(job: Job, name: str) -> str:
+def node_with_storage(job: Job, name: str) -> str:
     """Return the host of the VM ``name``, or else a node that has all of its storage."""
     cluster, snapshot = job.cluster, job.snapshot
     if job.hosts([name]):

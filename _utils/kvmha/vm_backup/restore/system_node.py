@@ -39,6 +39,7 @@ from kvmha.vm_backup.store.system_losses import record_loss
 from kvmha.vm_backup.transfer.system_load import Damaged, load, verify
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FINISHED
+from kvmha.vms.firmware.system_state import FirmwareState
 from kvmha.vms.system_disks import note_install
 from kvmha.vms.system_lock import refuse_busy
 from kvmha.vms.tasks.record import RESTORE
@@ -258,12 +259,7 @@ def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
         files.rename(disk.draft, disk.path)
     for path in work.firmware:
         (files.remove_folder if path.is_dir() else files.remove)(path)
-    if work.backup.variables:
-        files.write(work.variables, work.backup.variables, mode=0o600)
-    for file, data in work.backup.tpm.items():
-        files.make_folder((work.folder / file).parent, mode=0o711)
-        files.write(work.folder / file, data, mode=0o600)
-        files.sync(work.folder / "tpm")
+    FirmwareState(work.backup.variables, work.backup.tpm).write(work.folder, work.variables)
 
 
 def _remove_drafts(work: Restore) -> None:

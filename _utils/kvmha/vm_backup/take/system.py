@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import nullcontext, suppress
@@ -32,7 +31,7 @@ from kvmha.vm_backup.take.system_images import Source
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vm_backup.transfer import system_save
 from kvmha.vms.domain.overlays import base_of
-from kvmha.vms.firmware.desired_xml import store_path
+from kvmha.vms.firmware.system_state import FirmwareState, default_store, store_of
 from kvmha.vms.guard import system as guard
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_layers as layers
@@ -43,7 +42,6 @@ from kvmha.vms.tasks.system_child import Advance, in_child
 
 R = TypeVar("R")
 _INCREMENTALS = "docs/how-to/vm-backups.md#get-incremental-backups"
-_TPM_STATE = re.compile(r"tpm/tpm(2|1\.2)/tpm[\w.-]*", re.ASCII)  # not swtpm's lock, nor its TMP*
 _DISCARD_SECONDS = 5.0
 
 
@@ -100,7 +98,7 @@ class _Backup:
 
     def __init__(self, here: NodeContext, vm: Vm, full: bool, check: Callable[[], None]) -> None:
         self.here, self.cluster, self.vm, self.check = here, here.cluster, vm, check
-        self.home, self.running = Path(here.cluster.folder_of(vm)), _running(here, vm)
+        self.home, self.running = Path(here.cluster.folder_of(vm)), turn.running_here(here, vm)
         self.root = self.running.xml() if self.running else stopped.xml(here.cluster, vm)
         self.disks = format_libvirt.disks(self.root)
         if self.running:  # for the data that the guest overwrites meanwhile
@@ -228,7 +226,9 @@ class _Backup:
         """Copy the disks. Return the small files too, which are written after the export's end."""
         now, previous, parent = time.time(), self.base.previous, self.base.parent
         name = name_at(now, list(self.shelf.backups), after=self.history.backups.good.backup)
-        if bool(_running(self.here, self.vm)) != bool(self.running):  # expiry can take long
+        if bool(turn.running_here(self.here, self.vm)) != bool(
+            self.running
+        ):  # expiry can take long
             raise Refused(f"{self.vm.name} was started or stopped", hint="repeat the backup")
         if self.running:
             self.running.drop_bitmaps(keep=previous.bitmap if previous else "")
@@ -255,14 +255,10 @@ class _Backup:
 
     def _firmware(self) -> Iterator[tuple[str, bytes]]:
         """Yield name and content of the UEFI variables in use, and of the TPM's state."""
-        found = (str(path.relative_to(self.home)) for path in self.home.glob("tpm/*/*"))
-        paths = {name: self.home / name for name in sorted(filter(_TPM_STATE.fullmatch, found))}
-        is_qcow2 = self.root.xpath("os/*[self::loader or self::nvram][@format='qcow2']")
-        name = f"{self.vm.name}_VARS.{'qcow2' if is_qcow2 else 'fd'}"
-        paths[name] = self.home / (store_path(self.root) or name)
-        for name, path in paths.items():
-            with suppress(FileNotFoundError), files.reading(path) as stream:
-                yield f"firmware/{name}", stream.read()
+        state = FirmwareState.read(self.home, store_of(self.home, self.root))
+        yield from ((f"firmware/{name}", data) for name, data in state.tpm.items())
+        if state.variables:
+            yield f"firmware/{default_store(self.vm.name, self.root)}", state.variables
 
     def _save(self, task: Task, source: Source, draft: Draft) -> tuple[SavedDisk, str]:
         disk, runner, parent = source.disk, self.here.runner, self.base.parent
@@ -292,16 +288,6 @@ class _Backup:
             tracked_file=disk.path if source.is_tracked else "",
             is_encrypted=disk.is_encrypted,
         ), digest
-
-
-def _running(here: NodeContext, vm: Vm) -> Running | None:
-    is_expected, running = turn.require(here, vm), Running(here, vm)
-    if running.is_active():
-        return running
-    if is_expected:
-        text = f"{vm.name} is not backed up: it has ended, and Pacemaker has not noticed yet"
-        raise Refused(text, hint="repeat the backup")
-    return None
 
 
 def _thin_size(disk: Disk) -> Sequence[int]:

@@ -55,11 +55,14 @@ class Running:
         return domain.parse(self._virsh("dumpxml", self._name))
 
     @contextmanager
-    def exported(self, name: str, previous: Manifest | None) -> Iterator[Instant]:
-        """Yield the disks for the backup ``name``, with their changes since ``previous``."""
+    def exported(self, name: str = "", previous: Manifest | None = None) -> Iterator[Instant]:
+        """Yield the disks for the backup ``name``, with their changes since ``previous``.
+
+        Without a name no bitmap begins, so the next backup is not affected.
+        """
         root, new, old = self.xml(), f"{_PREFIX}{name}", previous.bitmap if previous else ""
         disks, socket = format_libvirt.disks(root), self._socket(root)
-        tracked = [disk.target for disk in disks if _can_track(disk)]
+        tracked = [disk.target for disk in disks if name and _can_track(disk)]
         known = [
             disk.target for disk in disks if previous and previous.tracks(disk.target, disk.path)
         ]
@@ -71,7 +74,7 @@ class Running:
             targets = [disk.target for disk in disks]
             backup = format_libvirt.backup(targets, socket, str(self.scratch), old, known)
             checkpoints = [format_libvirt.checkpoint(new, tracked)] if tracked else []
-            xml, freeze = self._xml_with(disks), self._begin(root, [backup, *checkpoints])
+            xml, freeze = self.xml_with(disks), self._begin(root, [backup, *checkpoints])
             sources = []
             for disk in disks:
                 source = Source(disk, over_nbd(socket, disk.target))
@@ -82,18 +85,18 @@ class Running:
             bitmap = new if tracked else ""
             yield Instant(tuple(sources), bitmap, freeze.is_quiesced, xml, freeze.error)
             # Once the job has ended, the last reads may have seen later writes.
-            if not self._is_exporting():
+            if not self.is_exporting():
                 raise KvmhaError(f"libvirt has ended the backup of {self._name} early")
         finally:
             self.clean_up()
 
     def abort(self) -> None:
         """End our export, if there is one; whoever reads it gets an error."""
-        if self._is_exporting():
+        if self.is_exporting():
             with suppress(CommandFailed):  # somebody else may be faster
                 self._virsh("domjobabort", self._name)
             still = f"libvirt still exports the disks of {self._name}"
-            eventually(lambda: still if self._is_exporting() else "", timeout=60, interval=0.05)
+            eventually(lambda: still if self.is_exporting() else "", timeout=60, interval=0.05)
 
     def clean_up(self) -> None:
         """Remove what a backup has in libvirt, in the guest and in the VM's folder."""
@@ -142,7 +145,7 @@ class Running:
         xml = format_libvirt.checkpoint(bitmap, targets)
         self._virsh("checkpoint-create", self._name, "/dev/stdin", "--redefine", *options, xml=xml)
 
-    def _xml_with(self, disks: Collection[Disk]) -> str:
+    def xml_with(self, disks: Collection[Disk]) -> str:
         """Return the stored domain XML if it has exactly ``disks``, and else the running one."""
         path = xml_path(self._here.cluster, self._vm)
         stored = files.read(path) or ""
@@ -164,8 +167,8 @@ class Running:
             files.remove(self._frozen)
         return outcome
 
-    def _is_exporting(self) -> bool:
-        """The backup job of another tool is not ours to end."""
+    def is_exporting(self) -> bool:
+        """Return True during our export. The backup job of another tool is not ours to end."""
         try:
             return f"/{_SOCKET}" in self._virsh("backup-dumpxml", self._name)
         except CommandFailed as error:

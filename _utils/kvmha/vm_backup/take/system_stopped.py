@@ -15,7 +15,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.volumes import path, volumes
-from kvmha.vm_backup.format_records import Manifest
+from kvmha.vm_backup.format_records import BACKUP, Manifest
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vm_backup.take import system_images as images
 from kvmha.vm_backup.take.format_libvirt import Disk
@@ -30,7 +30,7 @@ from kvmha.vms.schema import Vm
 _STARTS = "//lrm_resource[@id=$id]/*[@operation!='monitor']/@transition-key"
 
 
-def xml(cluster: ClusterSpec, vm: Vm) -> domain.Element:
+def xml(cluster: ClusterSpec, vm: Vm, kind: str = BACKUP) -> domain.Element:
     """Return the domain as it would start; raise KvmhaError if a disk cannot be read meanwhile."""
     file = xml_path(cluster, vm)
     root = domain.parse(files.read(file) or "", where=file)
@@ -39,16 +39,19 @@ def xml(cluster: ClusterSpec, vm: Vm) -> domain.Element:
     for disk in format_libvirt.disks(root):
         if not disk.path or key(cluster, disk.path) in managed:
             text = (
-                f"disk {disk.target} of {vm.name} is a volume: it needs a running VM for a backup"
+                f"disk {disk.target} of {vm.name} is a volume: it needs a running VM for a {kind}"
             )
-            raise KvmhaError(text, hint="start the VM, or add it to vm_backups.exclude")
+            other = ", or add it to vm_backups.exclude" if kind == BACKUP else ""
+            raise KvmhaError(text, hint=f"start the VM{other}")
     return root
 
 
 @contextmanager
-def opened(here: NodeContext, vm: Vm, previous: Manifest | None) -> Iterator[Instant]:
+def opened(
+    here: NodeContext, vm: Vm, previous: Manifest | None, kind: str = BACKUP
+) -> Iterator[Instant]:
     """Yield the disks, with their changes since ``previous``; raise Refused if the VM ran."""
-    root = xml(here.cluster, vm)
+    root = xml(here.cluster, vm, kind)
     disks = format_libvirt.disks(root)
     places = chains.places(here.cluster, root)
     before = _signs_of_life(here.runner, vm, disks)
@@ -59,7 +62,7 @@ def opened(here: NodeContext, vm: Vm, previous: Manifest | None) -> Iterator[Ins
         yield Instant(sources, bitmap, is_quiesced=True, xml=domain.render(root))
     finally:
         if _signs_of_life(here.runner, vm, disks) - before:
-            raise Refused(f"{vm.name} was started during its backup", hint="repeat the backup")
+            raise Refused(f"{vm.name} was started during its {kind}", hint=f"repeat the {kind}")
 
 
 def _signs_of_life(runner: Runner, vm: Vm, disks: list[Disk]) -> set[str]:
@@ -73,7 +76,7 @@ def _signs_of_life(runner: Runner, vm: Vm, disks: list[Disk]) -> set[str]:
 def _source(runner: Runner, disk: Disk, places: list[str], previous: Manifest | None) -> Source:
     """The bitmap of ``previous`` stays in use: to begin a new one would be a write."""
     members = list(chains.walk(disk.path, disk.format, places))
-    image = _image(disk, members)
+    image = unlocked(disk, members)
     if not (previous and previous.tracks(disk.target, disk.path)):
         return Source(disk, image)
     if not _has_all_writes(runner, disk, members, previous.bitmap):
@@ -81,8 +84,8 @@ def _source(runner: Runner, disk: Disk, places: list[str], previous: Manifest | 
     return Source(disk, image, images.marked(runner, image, previous.bitmap), is_tracked=True)
 
 
-def _image(disk: Disk, members: list[chains.Member]) -> Options:
-    """This host's cache of a LUN may be stale."""
+def unlocked(disk: Disk, members: list[chains.Member]) -> Options:
+    """Return the chain ``members`` as one image. This host's cache of a LUN may be stale."""
     return chains.stacked(members) | {"force-share": True, "cache": {"direct": disk.is_block}}
 
 
@@ -92,6 +95,7 @@ def _has_all_writes(runner: Runner, disk: Disk, members: list[chains.Member], bi
     libvirt continues a bitmap with an empty namesake in each new overlay; qemu-nbd reads only one.
     """
     top, *below = (
-        guard.bitmaps(runner, _image(disk, [it])) if it.header.has_bitmaps else {} for it in members
+        guard.bitmaps(runner, unlocked(disk, [it])) if it.header.has_bitmaps else {}
+        for it in members
     )
     return top.get(bitmap) == ["auto"] and not any(bitmap in others for others in below)

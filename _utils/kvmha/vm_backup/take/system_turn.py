@@ -1,4 +1,4 @@
-"""Whether this node may back up a VM now: Pacemaker, maintenance, and the cluster's limit."""
+"""Whether this node may copy a VM now: Pacemaker, maintenance, and the cluster's limit."""
 
 from __future__ import annotations
 
@@ -13,11 +13,14 @@ from kvmha.core.wait import pause
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup.format_records import BACKUP
 from kvmha.vm_backup.system_slots import Slots
+from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
+from kvmha.vms.tasks.record import CLONE
 from kvmha.vms.tasks.system import Task
 
 _POLL_SECONDS = 5
+_DONE = {BACKUP: "backed up", CLONE: "cloned"}
 
 
 def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
@@ -26,7 +29,7 @@ def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
     return [node for it in found if it["active"] for node in it["nodes"]] if found else None
 
 
-def require(here: NodeContext, vm: Vm) -> bool:
+def require(here: NodeContext, vm: Vm, kind: str = BACKUP) -> bool:
     """Raise Refused unless it is this node's turn; return True if Pacemaker runs ``vm`` here."""
     status = pacemaker.status(here.runner)
     hosts, reason = hosts_of(status, vm.name) or [], ""
@@ -41,9 +44,20 @@ def require(here: NodeContext, vm: Vm) -> bool:
     elif not Path(xml_path(here.cluster, vm)).exists():
         reason = f"{xml_path(here.cluster, vm)} does not exist on {here.node}"
     if reason:
-        hint = "see salt-run kvmha.status, then repeat the backup"
-        raise Refused(f"{vm.name} is not backed up: {reason}", hint=hint)
+        hint = f"see salt-run kvmha.status, then repeat the {kind}"
+        raise Refused(f"{vm.name} is not {_DONE[kind]}: {reason}", hint=hint)
     return bool(hosts)
+
+
+def running_here(here: NodeContext, vm: Vm, kind: str = BACKUP) -> Running | None:
+    """Like ``require``, but return the VM if it runs here, and None if it is stopped."""
+    is_expected, running = require(here, vm, kind), Running(here, vm)
+    if running.is_active():
+        return running
+    if is_expected:
+        text = f"{vm.name} is not {_DONE[kind]}: it has ended, and Pacemaker has not noticed yet"
+        raise Refused(text, hint=f"repeat the {kind}")
+    return None
 
 
 @contextmanager

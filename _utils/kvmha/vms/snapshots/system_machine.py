@@ -18,6 +18,7 @@ from kvmha.vms.domain import overlays
 from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.domain.format import Element
 from kvmha.vms.firmware.desired_xml import store_path
+from kvmha.vms.firmware.system_state import FirmwareState
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_layers as layers
@@ -107,6 +108,10 @@ class Machine:
         if (text := files.read(path)) is None:
             raise Refused(f"the snapshot {name} is damaged: {path} does not exist")
         return domain_format.parse(text, where=str(path))
+
+    def saved_firmware(self, name: str) -> FirmwareState:
+        """Return the UEFI variables and the TPM's state that ``save`` has kept."""
+        return FirmwareState.read(self._saved / name, self._saved / name / _NVRAM)
 
     def restore_firmware(self, name: str, root: Element) -> None:
         """Bring back the UEFI variables and the TPM's state of the domain ``root``."""

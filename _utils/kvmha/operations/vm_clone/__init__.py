@@ -1,0 +1,1 @@
+"""Cloning a VM or one of its snapshots."""

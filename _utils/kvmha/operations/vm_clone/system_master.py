@@ -1,0 +1,62 @@
+"""The master's side of a clone: a node makes its folder, and a deployment does the rest."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from kvmha.calls.system_node_calls import vm_named
+from kvmha.core import printable
+from kvmha.core.errors import Refused
+from kvmha.core.plan import DEPLOY, Action, Change, Plan
+from kvmha.jobs.system_job import Job
+from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.observing.facts.aspects import BASIC
+from kvmha.operations.vm_clone import system_node
+from kvmha.operations.vm_clone.system_node import Request
+from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.vm_backup.restore.domain import entry_note
+from kvmha.vm_backup.restore.system_master import node_with_storage
+from kvmha.vm_backup.store.system_source import require_name
+
+
+def apply(master: Master, request: Request, *, test: bool) -> dict[str, Any]:
+    """Return the plan of a clone, and its pillar ``entry``; see ``salt-run kvmha.clone_vm``."""
+    require_name(request.to)
+    entry: dict[str, Any] = {}
+    work = partial(_work, request=request, entry=entry)
+    done = run(master, f"the clone of {request.vm}", work, confirm="", test=test, needs=BASIC)
+    return done | {"entry": entry}
+
+
+def abandon(job: Job, vm: str, *, test: bool) -> Plan:
+    """Give up the killed clone of ``vm``, on the host that may still export its disks."""
+    if not test:
+        job.look(BASIC)
+        job.ask(node_with_storage(job, vm), system_node.abandon, vm)
+    return Plan((Change(Action.RUN, f"vm:{vm}", None, "remove its unfinished clone"),))
+
+
+def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
+    vm_named(job.cluster, request.vm)
+    node = node_with_storage(job, request.vm)
+    seen = job.ask(node, system_node.preview, request)
+    entry |= printable.data(seen.entry, printable.line)
+
+    def closing() -> list[str]:
+        if any(vm.name == request.to for vm in job.cluster.vms):
+            return []
+        return [entry_note(entry), f"add that entry, then start {request.to} with: {DEPLOY}"]
+
+    def copy() -> Plan:
+        done = job.task(node, system_node.clone, request)
+        entry.clear()
+        entry.update(printable.data(done.entry, printable.line))
+        return done.plan
+
+    if not seen.plan:
+        return Work(notes=[*seen.plan.notes, *closing()])
+    if hosts := job.snapshot.hosts(request.to):
+        text = f"a VM {request.to} runs on {hosts[0]} already"
+        raise Refused(text, hint="choose another name with to=NAME")
+    return Work([Step(seen.plan, copy, f"{request.vm}: cloning on {node}")], closing=closing)

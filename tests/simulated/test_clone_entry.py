@@ -1,0 +1,31 @@
+"""What ``kvmha.clone_vm`` prints, and how a killed clone is given up."""
+
+from __future__ import annotations
+
+import yaml
+
+from kvmha.vms.tasks.record import CLONE, INTERRUPTED, Record
+from tests.simulated.simulated_clones import NodeWithClones
+
+
+def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
+    site = site_with()
+    for _ in range(2):
+        answer = site.type("clone_vm web1 copy1").answer
+        assert yaml.safe_load(answer["notes"][-2].partition("vms: ")[2]) == answer["entry"]
+    site.document = site.document | {"vms": [*site.document["vms"], answer["entry"]]}
+    assert not site.type("clone_vm web1 copy1").answer["notes"]
+
+
+def test_cancel_removes_a_killed_clone(site_with, monkeypatch):
+    site, draft = site_with(), "/srv/vmstore/.web1.clone"
+    killed = (Record("web1", CLONE, "ha-host1", 0.0, state=INTERRUPTED),)
+
+    def listed(_node, mount):
+        return killed if draft.startswith(f"{mount}/") else ()
+
+    monkeypatch.setattr(NodeWithClones, "vm_tasks__listed", listed, raising=False)
+    site.cluster.files.append(draft)
+    assert site.type("cancel web1 test=True").answer["changes"] and draft in site.cluster.files
+    answer = site.type("cancel web1").answer
+    assert "changes" in answer and draft not in site.cluster.files, answer
