@@ -87,13 +87,16 @@ def _perform(
     entry: str, name: str, arguments: dict[str, Any], spec: str, confirm: str, *, test: bool | None
 ) -> dict[str, Any]:
     """A minion that is no node has no cluster's name, so the step's name confirms its steps."""
+    from kvmha.salt_adapter.system_salt_caller import for_master  # noqa: PLC0415 - ADR 80
+
     is_of_any_minion = confirm == name and not node_calls.needs_node(node_calls.marked(entry, name))
     hit = name if is_of_any_minion else cluster_name(globals())
     effect = f"performs the step {name}"
     if is_test(__opts__, test):
         return {"would": effect, "confirm": hit}
     refuse_unconfirmed(confirm, hit, effect)
-    return _answer(entry, name, arguments, spec) | incidents()
+    with for_master(__opts__):
+        return _answer(entry, name, arguments, spec) | incidents()
 
 
 def _answer(entry: str, name: str, arguments: dict[str, Any], spec: str) -> dict[str, Any]:

@@ -21,7 +21,13 @@ from kvmha.migration import system_master as migration
 from kvmha.operations.cluster_key import system_master as cluster_key
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import converged, user_errors, when_due
+from kvmha.salt_adapter.states import (
+    begins_deployment,
+    converged,
+    end_record,
+    user_errors,
+    when_due,
+)
 from kvmha.salt_adapter.system_salt_master import Master
 
 __context__: dict[str, Any]
@@ -188,7 +194,7 @@ def members_present(
     )
 
 
-@user_errors
+@begins_deployment
 def planned(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the whole deployment, and ensure that it is permitted. Runs on the master.
 
@@ -379,6 +385,18 @@ def disks_copied(name: str) -> dict[str, Any]:
           kvmha.disks_copied: []
     """
     return {"name": name} | _master().call(copies.as_state)
+
+
+def recorded(name: str) -> dict[str, Any]:
+    """Write the outcome of the deployment to the history. Runs on the master.
+
+    .. code-block:: yaml
+
+        The outcome is recorded:
+          kvmha.recorded:
+            - order: last
+    """
+    return end_record(name, globals().get("__running__", {}))
 
 
 globals().update(former_states(globals()))

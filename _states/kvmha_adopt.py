@@ -4,7 +4,7 @@ from typing import Any
 
 from kvmha.adoption.system_salt_vm import as_state
 from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import user_errors
+from kvmha.salt_adapter.states import as_command
 from kvmha.salt_adapter.system_salt_master import Master
 
 __context__: dict[str, Any]
@@ -13,7 +13,7 @@ __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
 
 
-@user_errors
+@as_command
 def adopted(
     name: str,
     vm: str = "",

@@ -12,6 +12,7 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.history.system_store import Store
 from kvmha.notifications import desired, schema, system, system_watcher
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.schema import Mail, Notifications
@@ -94,7 +95,7 @@ def test_a_message_arrives_once_by_mail_and_by_webhook(servers, deploy, tmp_path
         and post["content_type"] == "application/json"
     )
     assert post["text"].startswith("[alpha] The backup of db1 failed. (")
-    assert [item.kind for item in outbox.messages(tmp_path, outbox.HISTORY)] == ["backup_failed"]
+    assert [item.kind for item in Store.of_host(tmp_path).entries()] == ["backup_failed"]
 
 
 def test_messages_wait_in_order_while_the_servers_are_down(servers, deploy, tmp_path):

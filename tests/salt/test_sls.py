@@ -152,8 +152,10 @@ def test_a_highstate_does_nothing_before_the_packages_are_installed(name, exampl
 
 def test_every_stage_of_the_orchestration_waits_for_the_one_before(example, compiler):
     _, chunks = compiled(compiler(MASTER, {"kvmha": example("lab")}, test=False), "kvmha")
+    last = max(chunks, key=lambda chunk: chunk["order"])
+    assert last["fun"] == "recorded" and "require" not in last, "also after a failure"
     for sls in ("kvmha.orch.deploy", "kvmha.orch.apply"):
-        own = [chunk for chunk in chunks if chunk["__sls__"] == sls]
+        own = [chunk for chunk in chunks if chunk["__sls__"] == sls and chunk is not last]
         for before, chunk in itertools.pairwise(sorted(own, key=lambda chunk: chunk["order"])):
             assert {before["state"]: before["__id__"]} in chunk["require"], chunk["__id__"]
 

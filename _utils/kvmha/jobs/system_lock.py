@@ -16,7 +16,9 @@ from urllib.parse import quote
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import utc
+from kvmha.history.caller import started_by
 from kvmha.resources import migration_time
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 
@@ -38,10 +40,9 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
         files.make_folder(path.parent, mode=0o700)
         is_ours = _try_lock(path)
         if is_ours:
-            files.write(
-                path.with_suffix(".job"),
-                f"{job} since {utc(master.world.now())} (PID {os.getpid()})",
-            )
+            text = f"{job} since {utc(master.world.now())} (PID {os.getpid()})"
+            user = command.entry.user if (command := commands.current()) else ""
+            files.write(path.with_suffix(".job"), started_by(text, user))
     except OSError as error:
         raise KvmhaError(f"cannot lock cluster {name} in {path.parent}: {error.strerror}") from None
     if not is_ours:

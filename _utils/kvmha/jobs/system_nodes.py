@@ -12,9 +12,12 @@ from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core import files, printable, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
+from kvmha.history.system_store import Batch
 from kvmha.jobs import progress
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
+from kvmha.jobs.system_history import receive
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter import waiting
 from kvmha.salt_adapter.modules import AT_WORK
 from kvmha.salt_adapter.system_salt_master import Master
@@ -30,6 +33,7 @@ SILENT = Unknown(
 )
 UNSIGNED = Unknown(str(waiting.UNSIGNED["ret"]))
 _LOOKS = ("kvmha_job.look", "kvmha_observe.versions", "test.ping")
+_VM_ARGUMENTS = ("vm", "vms", "name", "names")
 
 
 class Wait(Enum):
@@ -194,8 +198,11 @@ class Nodes:
         names = {minion: node for node, minion in self.minions.items() if node in nodes}
         if not names:
             return {}
+        command = commands.current()
         if function not in _LOOKS:
             read_only.refuse(f"call {function} on a node")
+            if command:
+                command.concerns([kwargs.get("arguments", {}).get(key) for key in _VM_ARGUMENTS])
         world = self.master.world
         seconds = {Wait.NO: 0.0, Wait.BRIEFLY: self.deadline, None: self.patience}
         seconds[Wait.LONGER] = min(2 * self.deadline, self.patience)
@@ -218,7 +225,16 @@ class Nodes:
         for minion in marks.keys() & replies.keys():
             if replies[minion] != waiting.UNSIGNED:
                 files.remove(marks[minion])
+        if command and replies and self.cluster and not self.master.simulation:
+            command.post = self._post_history
         return by_name(replies)
+
+    def _post_history(self, batch: Batch) -> None:
+        """Publish ``batch`` to all nodes, and wait for none."""
+        entry, request = node_calls.request(receive, batch)
+        request["confirm"] = request["name"]
+        with self.master.world.start([*self.minions.values()], entry, request, lambda _: None):
+            pass
 
 
 def _failure(function: str, response: object) -> Unknown:

@@ -26,12 +26,18 @@ _NAMED = 10  # VMs in a list
 
 @dataclass(frozen=True)
 class Event:
-    """What a recipient gets from the DC, or else from the node ``sender``."""
+    """What a recipient gets from the DC, or else from the node ``sender``.
+
+    The history lists it under each VM among the words of its ``subjects``, unless it ``is_summary``
+    of failures that have entries of their own.
+    """
 
     kind: str
     sentence: str
     sender: str = ""
     resolves: str = ""
+    subjects: tuple[str, ...] = ()
+    is_summary: bool = False
 
 
 @dataclass
@@ -52,6 +58,8 @@ class Memory:
     displaced: dict[str, tuple[str, ...]] = field(default_factory=dict)
     displaced_at: dict[str, float] = field(default_factory=dict)
     had_quorum: bool = False
+    hosts: dict[str, str] | None = None  # where each VM was last recorded as running, if at all
+    causes: dict[str, str] = field(default_factory=dict)  # of each VM's next start
 
     def see(self, look: Look) -> list[Event]:
         """Return what is new in ``look``, and remember it; nothing until a DC is elected."""
@@ -72,21 +80,24 @@ class Memory:
     def new_failures(self, look: Look) -> list[Failure]:
         """Return the failures that no earlier call has returned, oldest first."""
         failures = sorted(look.failures, key=lambda it: (it.time, it.action != "start"))
-        return [it for it in failures if self._is_new(f"{it.name} on {it.host}", it.time)]
+        return [it for it in failures if self.is_new(f"{it.name} on {it.host}", it.time)]
 
     def _migrations(self, look: Look) -> Iterator[Event]:
         for migration in look.migrations:
-            if self._is_new(f"{migration.resource} from {migration.source}", migration.time):
-                yield Event(VM_FAILED, f"{migration.text().rstrip('.')}.")
+            if self.is_new(f"{migration.resource} from {migration.source}", migration.time):
+                vm = migration.resource.removeprefix("vm-")
+                yield Event(VM_FAILED, f"{migration.text().rstrip('.')}.", subjects=(vm,))
 
     def _fencings(self, look: Look) -> Iterator[Event]:
         """DLM and Pacemaker each ask for the fencing of a lost host: that is one event."""
         for host, fencing in look.fenced.items():
-            if self._is_new(host, fencing.time) and host not in self.away:
+            if self.is_new(host, fencing.time) and host not in self.away:
                 self.away += (host,)
                 self._displace(look, host, self.places)
                 by = f" by {fencing.by}" if fencing.by else ""
-                yield Event(FENCING, f"Host {host} was fenced{by}.")
+                yield Event(
+                    FENCING, f"Host {host} was fenced{by}.", subjects=self.displaced.get(host, ())
+                )
         self.away = tuple(
             host
             for host in self.away
@@ -97,11 +108,12 @@ class Memory:
         self.unfenced = tuple(host for host in self.unfenced if host in look.unclean)
         for host, fencing in look.unfenced.items():
             is_awaited = look.quorate and host in look.unclean and host not in self.away
-            is_new = self._is_new(f"{host} unfenced", fencing.time)
+            is_new = self.is_new(f"{host} unfenced", fencing.time)
             if is_new and is_awaited and host not in self.unfenced:
                 self.unfenced += (host,)
                 text = f"Host {host} could not be fenced, so its VMs cannot start elsewhere."
-                yield Event(FENCING, text)
+                vms = tuple(vm for vm, hosts in look.places.items() if host in hosts)
+                yield Event(FENCING, text, subjects=vms)
 
     def _failovers(self, look: Look) -> Iterator[Event]:
         running = {vm: host for vm, host in look.running.items() if host not in self.away}
@@ -114,7 +126,7 @@ class Memory:
             parts = [f"restarted {listed(moved)}"] if moved else []
             parts += [f"{listed(down)} still down after {age(_RECOVERY)}"] if down else []
             if parts:
-                yield Event(FAILOVER, f"Failover from {host}: {'; '.join(parts)}.")
+                yield Event(FAILOVER, f"Failover from {host}: {'; '.join(parts)}.", subjects=vms)
 
     def _displace(self, look: Look, host: str, vms: Iterable[str]) -> None:
         """Await the next start of those ``vms`` that were on ``host``."""
@@ -122,7 +134,8 @@ class Memory:
             self.displaced[host] = tuple(sorted({*self.displaced.get(host, ()), *affected}))
             self.displaced_at[host] = look.time
 
-    def _is_new(self, key: str, time: float) -> bool:
+    def is_new(self, key: str, time: float) -> bool:
+        """Return True once for each later ``time`` of ``key``."""
         is_new = time > self.seen.get(key, self.since)
         if is_new:
             self.seen[key] = time

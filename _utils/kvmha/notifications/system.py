@@ -7,6 +7,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
+from kvmha.history.system_store import Store
 from kvmha.host import system_runtime as runtime
 from kvmha.host import system_services as services
 from kvmha.host.system_services import Unit
@@ -46,10 +47,11 @@ def apply(runner: Runner, settings: Settings, root: Path = ROOT) -> None:
 
 
 def remove(runner: Runner, root: Path = ROOT) -> None:
-    """Stop the watcher, and delete its messages and secrets."""
+    """Stop the watcher, and delete its messages, secrets and history."""
     if files.read(service := files.below(root, SERVICE)) is not None:
         runner.run(["systemctl", "disable", "--now", UNIT])
         files.remove(service)
         runner.run(["systemctl", "daemon-reload"])
     files.remove_folder(files.below(root, FOLDER))
     files.remove(files.below(root, SETTINGS))
+    Store.of_host(root).remove()

@@ -1,17 +1,19 @@
-"""The messages on this node's own disk: those that wait for delivery, and the last ones posted."""
+"""The messages on this node's own disk that wait for delivery."""
 
 from __future__ import annotations
 
 import logging
 import secrets
 import time
-from collections.abc import Iterator
-from contextlib import suppress
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, printable, read_only, records
 from kvmha.core.errors import KvmhaError, shown_urls
+from kvmha.history.entry import Entry
+from kvmha.history.system_recording import harmless
+from kvmha.history.system_store import Store
 from kvmha.notifications.desired import SETTINGS, Settings
 from kvmha.notifications.format_message import Delay, Message
 
@@ -19,10 +21,9 @@ log = logging.getLogger(__name__)
 
 ROOT = Path("/")
 FOLDER = "/var/lib/kvmha/notifications"
-OUTBOX, HISTORY = f"{FOLDER}/outbox", f"{FOLDER}/history"
+OUTBOX = f"{FOLDER}/outbox"
 _SPARE = "/run/kvmha/notifications"  # takes the place of FOLDER while that cannot be written
 _LONGEST = 1000  # characters of a sentence
-_KEPT = 200  # messages in the history
 
 
 def post(kind: str, sentence: str, *, root: Path = ROOT, resolves: str = "") -> None:
@@ -33,6 +34,7 @@ def post(kind: str, sentence: str, *, root: Path = ROOT, resolves: str = "") -> 
     try:
         if settings := read_settings(root):
             announce(settings, kind, sentence, root, resolves=resolves)
+            record(settings, [(kind, sentence, ())], root)
     except (KvmhaError, OSError) as error:
         log.error("cannot post a notification: %s", error)
 
@@ -40,18 +42,18 @@ def post(kind: str, sentence: str, *, root: Path = ROOT, resolves: str = "") -> 
 def announce(
     settings: Settings, kind: str, sentence: str, root: Path, *, resolves: str = ""
 ) -> None:
-    """Put ``sentence`` into the outbox for each recipient, and into the history."""
+    """Put ``sentence`` into the outbox for each recipient."""
     for to in settings.notifications.recipients:
         store(replace(compose(settings, kind, sentence, to), resolves=resolves), root)
-    record(replace(compose(settings, kind, sentence), resolves=resolves), root)
 
 
-def record(message: Message, root: Path) -> None:
-    """Add ``message`` to the history, and drop the oldest ones."""
-    store(message, root, HISTORY)
-    for path in _paths(root, HISTORY)[:-_KEPT]:
-        with suppress(OSError):  # the disk is read-only
-            files.remove(path)
+def record(settings: Settings, news: Iterable[tuple[str, str, Sequence[str]]], root: Path) -> None:
+    """Add events to the history, each with its kind, its sentence and its VMs."""
+    composed = ((compose(settings, kind, sentence), tuple(vms)) for kind, sentence, vms in news)
+    if entries := [
+        Entry(it.id, it.time, it.node, it.kind, it.sentence, vms) for it, vms in composed
+    ]:
+        harmless(lambda: Store.of_host(root).add(*entries))
 
 
 def compose(settings: Settings, kind: str, sentence: str, to: str = "") -> Message:
@@ -62,9 +64,9 @@ def compose(settings: Settings, kind: str, sentence: str, to: str = "") -> Messa
     return Message(name, now, settings.cluster, settings.node, printable.line(kind), text, to)
 
 
-def store(message: Message, root: Path, folder: str = OUTBOX) -> None:
+def store(message: Message, root: Path) -> None:
     """Write ``message`` so that it survives a power cut; to memory if the disk is full."""
-    usual, spare = (place / f"{message.id}.json" for place in _places(root, folder))
+    usual, spare = (place / f"{message.id}.json" for place in _places(root, OUTBOX))
     try:
         files.write(usual, records.text_of(message), mode=0o600)
     except OSError:
@@ -76,6 +78,12 @@ def remove(message: Message, root: Path) -> None:
     for place in _places(root, OUTBOX):
         if (path := place / f"{message.id}.json").exists():
             files.remove(path)
+
+
+def discard(root: Path, folder: str) -> None:
+    """Delete all messages in ``folder``."""
+    for place in _places(root, folder):
+        files.remove_folder(place)
 
 
 def messages(root: Path, folder: str = OUTBOX) -> Iterator[Message]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import socket
 import sys
 import threading
@@ -22,6 +23,7 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
+from kvmha.history.entry import STOPPED
 from kvmha.host_health.system import Care
 from kvmha.notifications import (
     system_backups,
@@ -35,8 +37,10 @@ from kvmha.notifications.condition import Condition
 from kvmha.notifications.desired import NAME, Settings
 from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, VM_FAILED, Event, Memory
 from kvmha.notifications.look import Look
+from kvmha.notifications.movements import movements
 from kvmha.notifications.state import BATTERY, State
 from kvmha.notifications.system_delivery import Courier
+from kvmha.notifications.system_history import Keeper
 from kvmha.notifications.system_host import Host
 from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
@@ -49,7 +53,7 @@ log = logging.getLogger(__name__)
 MEMORY = f"/run/{NAME}/memory.json"  # systemd keeps it over a restart of the service
 BOOT_ID = "/proc/sys/kernel/random/boot_id"
 _LOOK, _REUSE, _DELIVER, _SAVE, _TIMEOUT = 5.0, 30.0, 1.0, 60.0, 30.0  # seconds
-_CARE = 1.0  # seconds
+_CARE, _KEEP = 1.0, 2.0  # seconds
 _ROOM = 16 << 20  # bytes; some filesystems refuse writes before they are full
 
 # A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
@@ -88,6 +92,11 @@ class Observer:
             self._answer, self._asked, self._stamp = answer, now, stamp
         return self._answer
 
+    @property
+    def asked(self) -> float:
+        """When Pacemaker was last asked; 0 if it was not running."""
+        return self._asked if self._answer[0]["running"] else 0.0
+
     def _read_stamp(self) -> tuple[int, int] | None:
         """Return None for a log that cannot grow, or has not been written since the boot."""
         try:
@@ -110,7 +119,7 @@ class Watcher:
         clock: Callable[[], float] = time.time,
     ) -> None:
         self._runner, self._root, self._sources, self._clock = runner, root, sources, clock
-        self._observer = Observer(runner, root)
+        self.observer = Observer(runner, root)
         path = files.below(root, MEMORY)
         self._memory = records.parse_cache(Memory, files.read(path), path) or Memory(clock())
         self._state = read_state(root) or State()
@@ -120,11 +129,11 @@ class Watcher:
         self._texts: dict[str, str] = {}
 
     def watch(self) -> None:
-        """Look at the cluster once; record the news, and post those that this node sends."""
+        """Look at the cluster once; record and post the news that this node sends."""
         if not (settings := outbox.read_settings(self._root)):
             return
         began = self._clock()
-        status, reports = self._observer.latest(began)
+        status, reports = self.observer.latest(began)
         if not status["running"]:
             self._memory = Memory(since=began)
         try:
@@ -146,11 +155,15 @@ class Watcher:
             look = replace(look, shortages=_shortages(look))
         self._state.keep_fencings(status["fencing_history"])
         unknown = set(map(_name, self._sources)) - found.keys()
-        for event in self._state.see(settings.node, look, self._memory, found, unknown):
+        events = self._state.see(settings.node, look, self._memory, found, unknown)
+        own = [it for it in events if (it.sender or _sender(look, it)) == settings.node]
+        for it in own:
             try:
-                self._post(settings, event, event.sender or _sender(look, event))
+                outbox.announce(settings, it.kind, it.sentence, self._root, resolves=it.resolves)
             except (KvmhaError, OSError) as error:
-                log.error("cannot store the message %r: %s", event.sentence, error)
+                log.error("cannot store the message %r: %s", it.sentence, error)
+        moved = movements(look, self._memory)
+        self._record(settings, look, [*own, *(moved if look.dc == settings.node else ())])
 
     def _ask(self, status: ClusterState) -> dict[str, Sequence[Condition]]:
         found = {}
@@ -166,13 +179,9 @@ class Watcher:
                 self._failed.add(name)
         return found
 
-    def _post(self, settings: Settings, event: Event, sender: str) -> None:
-        kind, sentence, resolves = event.kind, event.sentence, event.resolves
-        if sender == settings.node:
-            outbox.announce(settings, kind, sentence, self._root, resolves=resolves)
-        else:
-            message = outbox.compose(settings, kind, sentence)
-            outbox.record(replace(message, node=sender, resolves=resolves), self._root)
+    def _record(self, settings: Settings, look: Look, events: Sequence[Event]) -> None:
+        news = [(it.kind, it.sentence, _vms(look, it)) for it in events if not it.is_summary]
+        outbox.record(settings, news, self._root)
 
     def _write(self, path: str, record: Memory | State) -> None:
         if (text := records.text_of(record)) != self._texts.get(path):
@@ -182,6 +191,11 @@ class Watcher:
 
 def _name(source: Source) -> str:
     return f"{source.__module__}.{source.__name__}"
+
+
+def _vms(look: Look, event: Event) -> Sequence[str]:
+    words = re.findall(r"[\w.-]+", " ".join(event.subjects))
+    return event.subjects if event.kind == STOPPED else sorted(look.vms.keys() & words)
 
 
 def _sender(look: Look, event: Event) -> str:
@@ -243,6 +257,9 @@ def main(root: Path) -> NoReturn:
         sources += (host.sickness, host.space)
         threading.Thread(target=_repeat, args=(host.care.step, _CARE), daemon=True).start()
     watcher = Watcher(Runner(), root, sources)
+    keeper = Keeper(Runner(), root)
+    keeping = (lambda: keeper.step(watcher.observer.asked), _KEEP)
+    threading.Thread(target=_repeat, args=keeping, daemon=True).start()
 
     def watch() -> None:
         if systemd:

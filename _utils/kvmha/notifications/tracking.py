@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from kvmha.core.values import age
 from kvmha.notifications.condition import Condition
-from kvmha.notifications.events import RESOLVED, Event, listed
+from kvmha.notifications.events import RESOLVED, VM_FAILED, Event, listed
 
 # In seconds:
 DAY = 86_400.0
@@ -111,7 +111,9 @@ def _beginnings(now: float, group: Sequence[Entry]) -> Iterator[Event]:
             entry.told, entry.severity = now, entry.condition.severity
             entry.due = entry.ended = 0.0
         first = due[0].condition
-        yield Event(first.kind, _text(due, lambda it: it.sentence), first.sender)
+        text = _text(due, lambda it: it.sentence)
+        is_summary = first.kind == VM_FAILED and all(it.severity for it in due)
+        yield Event(first.kind, text, first.sender, subjects=_subjects(due), is_summary=is_summary)
 
 
 def _reminders(now: float, group: Sequence[Entry]) -> Iterator[Event]:
@@ -121,7 +123,7 @@ def _reminders(now: float, group: Sequence[Entry]) -> Iterator[Event]:
             entry.told = now
         first, since = told[0].condition, min(it.since for it in told)
         text = f"Unresolved for {age(now - since)}: {_text(told, lambda it: it.sentence)}"
-        yield Event(first.kind, text, first.sender)
+        yield Event(first.kind, text, first.sender, subjects=_subjects(told))
 
 
 def _ends(
@@ -134,7 +136,7 @@ def _ends(
             entry.since = entry.told = entry.due = 0.0
         first = due[0].condition
         sender = first.sender if first.is_local else ""
-        yield Event(RESOLVED, _text(due, ending), sender, resolves=first.kind)
+        yield Event(RESOLVED, _text(due, ending), sender, first.kind, _subjects(due))
 
 
 def _is_gathered(now: float, due: Sequence[Entry], expected: int) -> bool:
@@ -142,6 +144,10 @@ def _is_gathered(now: float, due: Sequence[Entry], expected: int) -> bool:
     for entry in due:
         entry.due = entry.due or now
     return any(len(due) == expected or now >= it.due + _GATHER for it in due)
+
+
+def _subjects(entries: Sequence[Entry]) -> tuple[str, ...]:
+    return tuple(it.condition.subject for it in entries)
 
 
 def _text(entries: Sequence[Entry], sentence: Callable[[Condition], str]) -> str:

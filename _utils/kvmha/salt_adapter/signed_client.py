@@ -14,6 +14,7 @@ from salt.client import LocalClient
 from salt.config import client_config
 
 from kvmha.salt_adapter import progress_events
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter.signatures import EXECUTOR, checker, unpacked
 from kvmha.salt_adapter.waiting import UNSIGNED, WORKING, Replies
 
@@ -63,7 +64,9 @@ class SignedJob:
         kwargs: dict[str, Any],
         tell: Callable[[str], None],
     ) -> None:
-        job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED)
+        command = commands.current()
+        rider = {"metadata": command.metadata()} if command and function != "kvmha_job.look" else {}
+        job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED, **rider)
         self.minions: Collection[str] = [it for it in minions if it in job.get("minions", ())]
         self._client, self._tell, self._jid = client, tell, job.get("jid")
         self._tags: tuple[str, ...] = (f"salt/job/{self._jid}/ret/",)

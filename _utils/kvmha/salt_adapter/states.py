@@ -10,6 +10,7 @@ from kvmha.core.converge import converge, is_for_the_user
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs.run_record import run_of
+from kvmha.salt_adapter import system_commands as commands
 
 P = ParamSpec("P")
 State = Callable[P, dict[str, Any]]
@@ -32,6 +33,48 @@ def user_errors(state: State[P]) -> State[P]:
             return {"name": name, "changes": {}, "result": False, "comment": str(error)}
 
     return call
+
+
+def begins_deployment(state: State[P]) -> State[P]:
+    """Do the same for the state that plans, and begin the record that ``end_record`` ends."""
+    guarded = user_errors(state)
+
+    @functools.wraps(state)
+    def call(*args: P.args, **kwargs: P.kwargs) -> dict[str, Any]:
+        salt = _salt_globals(state)
+        if salt.get("__low__", {}).get("__sls__") == "kvmha.orch.deploy":  # others lack the end
+            commands.begin_orchestration(salt)
+        result = guarded(*args, **kwargs)
+        if result["changes"] and (command := commands.current()):
+            command.concerns(list(result["changes"]))
+        return result
+
+    return call
+
+
+def as_command(state: State[P]) -> State[P]:
+    """Do the same for a state that is a whole command on its ``vm``, and record it."""
+    guarded = user_errors(state)
+
+    @functools.wraps(state)
+    def call(*args: P.args, **kwargs: P.kwargs) -> dict[str, Any]:
+        commands.begin_orchestration(_salt_globals(state), [str(kwargs.get("vm", ""))])
+        result = guarded(*args, **kwargs)
+        commands.end_orchestration([result])
+        return result
+
+    return call
+
+
+def _salt_globals(state: State[P]) -> dict[str, Any]:
+    """Salt injects the variables of a call into the file of its outermost decorator: this one."""
+    return {**globals(), **state.__globals__}
+
+
+def end_record(name: str, results: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+    """Record the outcome of a deployment from the ``results`` of its states."""
+    commands.end_orchestration(results.values())
+    return {"name": name, "changes": {}, "result": True, "comment": "", "is_idle": True}
 
 
 def when_due(state: State[P]) -> State[P]:

@@ -18,6 +18,7 @@ from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
 from kvmha.jobs.run_record import Run, run_of
 from kvmha.pillar.document import own_document
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.master_pillar import own_pillar
@@ -121,6 +122,8 @@ class Master:
         """Return the digest of the document, by which nodes know it, and the cluster."""
         digest, cluster = own_pillar(self.opts["id"], self.pillar, spec)
         pki.refuse_unverifiable(self.opts, [node.minion_id for node in cluster.nodes])
+        if command := commands.current():
+            command.works_on(cluster, self.pillar)
         return digest, cluster
 
     def in_service(self, cluster: ClusterSpec) -> list[str]:

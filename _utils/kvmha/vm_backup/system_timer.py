@@ -20,6 +20,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
+from kvmha.history import caller
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
 from kvmha.vm_backup import desired
@@ -132,6 +133,7 @@ def start(here: NodeContext, run: Run, slot: ExitStack) -> BaseProcess:
     return child
 
 
+@caller.serving(caller.SCHEDULE)
 def _work(here: NodeContext, run: Run) -> None:
     here.tell(f"the {run.kind} of {run.vm} is due")
     try:

@@ -16,9 +16,11 @@ from kvmha.core.errors import TimedOut
 from kvmha.core.memo import once
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
+from kvmha.history import caller
 from kvmha.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way, is_blocking
 
 _WAIT_SECONDS = 10.0
+_USER = "\nuser\t"  # a line of its own: the first one identifies the job
 ENDING_SECONDS = 120.0  # that a cancelled task may take to clean up
 
 
@@ -42,9 +44,10 @@ def vm_lock(folder: str, job: str, *, wait: bool = True) -> Iterator[None]:
         try:
             eventually(locked, timeout=seconds, interval=0.2)
         except TimedOut:
-            raise busy(Path(folder).name, _job(path)) from None
+            raise busy(Path(folder).name, _job(path), _user(folder)) from None
         stream.truncate(0)
-        stream.write(job.encode())
+        user = caller.current().user
+        stream.write((f"{job}{_USER}{user}" if user else job).encode())
         stream.flush()
         yield
 
@@ -84,6 +87,7 @@ def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
     """Return a deployment's ``plan`` for a VM; only a note if that ``is_blocked``."""
     vm, job = Path(folder).name, once((holder, folder), lambda: holder(folder))
     if is_blocking(job):
+        job = caller.started_by(job, _user(folder))
         return Plan(notes=(f"{vm} is left out, because it is busy with {job}",))
     todo = plan()
     if todo and gives_way(job):
@@ -97,7 +101,7 @@ def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
     A backup or proof gives its own ``kind``, because it cancels nothing.
     """
     if (job := holder(folder)) and (kind in GIVING_WAY or not gives_way(job)):
-        raise busy(Path(folder).name, job)
+        raise busy(Path(folder).name, job, _user(folder))
     return (cancellation(Path(folder).name, job),) if job else ()
 
 
@@ -155,3 +159,7 @@ def _path(folder: str) -> Path:
 
 def _job(path: Path) -> str:
     return printable.line((files.read(path) or "").partition("\n")[0] or "another job")
+
+
+def _user(folder: str) -> str:
+    return printable.line(printable.short((files.read(_path(folder)) or "").partition(_USER)[2]))

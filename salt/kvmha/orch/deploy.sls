@@ -26,5 +26,9 @@ Everything is planned and permitted:
 {%- if changes %}
     - onchanges_in:
       - sls: kvmha.orch.apply
+
+The outcome is recorded:
+  kvmha.recorded:
+    - order: last
 {%- endif %}
 {%- endif %}

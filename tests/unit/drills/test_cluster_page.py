@@ -7,7 +7,7 @@ from dataclasses import replace
 import lxml.html
 import pytest
 
-from kvmha.notifications.format_message import Message
+from kvmha.history.entry import Entry
 from kvmha.observing.facts.figures import Figures, Space
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.checks import status
@@ -48,7 +48,7 @@ def crowded() -> Overview:
         )
         for node in healthy.nodes
     )
-    sent = Message("1", healthy.time - 90, "alpha", "ha-host2", "failover", "Failover from there.")
+    sent = Entry("1", healthy.time - 90, "ha-host2", "failover", "Failover from there.")
     figures = {node.name: Figures(200 * GIB, 64, SPACE, (sent,)) for node in nodes}
     return Overview(spec, status(spec, Snapshot(healthy.time, nodes)), figures)
 
@@ -67,8 +67,8 @@ def test_the_events_have_the_history_and_no_fencing_twice():
     plain = of_case("healthy")
     fenced = next(it for it in plain.status.ledger if it.time)
     told = {"fencing": f"Host {fenced.node} was fenced by ha-host1.", "blackout": "All were down."}
-    kept = tuple(Message("1", fenced.time + 5, "alpha", "ha-host1", *it) for it in told.items())
-    figures = dict.fromkeys(("ha-host2", "ha-host3"), Figures(GIB, 1, messages=kept))
+    kept = tuple(Entry(it[0], fenced.time + 5, "ha-host1", *it) for it in told.items())
+    figures = dict.fromkeys(("ha-host2", "ha-host3"), Figures(GIB, 1, history=kept))
     assert [row[2].text for row in replace(plain, figures=figures).events()] == [*told.values()]
 
 

@@ -15,11 +15,12 @@ import pytest
 from kvmha.core import files, records
 from kvmha.core.runner import Runner
 from kvmha.core.values import timestamp, utc
+from kvmha.history.query import Query
+from kvmha.history.system_store import Store
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications import system_watcher as watcher
 from kvmha.notifications.condition import Condition
 from kvmha.notifications.desired import SETTINGS, Settings
-from kvmha.notifications.history import merged
 from kvmha.notifications.schema import Notifications
 from kvmha.notifications.system_state import STATE, for_status
 from kvmha.observing.facts import fencing_history
@@ -100,6 +101,10 @@ class StandInCluster:
                     outbox.remove(it, self.folder / host)
         return lines
 
+    def history(self, *vms):
+        stores = (Store.of_host(self.folder / host) for host in HOSTS)
+        return Query(vms).select(it for store in stores for it in store.entries())
+
     def break_web1(self):
         self.place("vm-web1"), self.fail("vm-web1", H1, "start")
         assert self.sent() == [NO_DISK]
@@ -140,6 +145,7 @@ def test_a_crash_is_told_and_many_are_no_flood_but_a_failed_start_is_news(site):
         lines += site.sent(150, 30)
     crash = "vm_failed: A VM has failed: web1 on ha-host2 (monitor: panic)."
     assert lines == [crash, RUNS, crash, RUNS, crash]
+    assert [it.kind for it in site.history("web1")].count("vm_failed") == 12
     site.break_web1()
     site.place("vm-web1", H2)
     assert site.sent(900, 100) == [RUNS]
@@ -239,10 +245,8 @@ def test_problems_and_history_outlast_a_blackout_which_is_told_once(site, exampl
     assert site.sent() == [back]
     site.place("vm-web1", H2)
     assert site.sent() == [RUNS]
-    for hosts in (HOSTS, [H1], [H2, H3]):
-        kept = {it: list(outbox.messages(site.folder / it, outbox.HISTORY)) for it in hosts}
-        kinds = [it.kind for it in merged(kept)]
-        assert kinds == ["fencing", "vm_failed", "blackout", "resolved", "resolved"]
+    kinds = [it.kind for it in site.history() if it.kind not in ("started", "stopped")]
+    assert kinds == ["fencing", "vm_failed", "blackout", "resolved", "resolved"]
     snapshot = Snapshot(site.now, (observed(H2, **for_status(site.folder / H2)),))
     assert fencing_history.merge(load(example("lab")), {}, snapshot)[H3].time
 
@@ -330,3 +334,28 @@ def test_a_dc_with_a_full_disk_still_sends(site, monkeypatch):
 
     monkeypatch.setattr(files, "write", write)
     site.break_web1()
+
+
+def test_the_history_of_a_vm_has_each_change_once_with_its_cause(site):
+    site.place("vm-web1", H1), site.place("vm-db1", H2), site.sent(5)
+    before, other = len(site.history("web1")), site.history("db1")
+    site.status["nodes"][H1]["standby"] = True
+    site.place("vm-web1", H1, H3, role="Migrating"), site.sent(5)
+    site.place("vm-web1", H3), site.sent(5)
+    site.lose(H3), site.place("vm-web1", H2, role="Starting"), site.sent(5)
+    site.status["dc"] = H2
+    site.restart(H2), site.place("vm-web1", H2), site.sent(5)
+    site.fail("vm-web1", H2, "monitor", "panic"), site.sent()
+    site.status["stopped"] = ["vm-web1"]
+    site.place("vm-web1"), site.sent(5)
+    assert [it.text for it in site.history("web1")[before:]] == [
+        "VM web1 has moved from ha-host1 to ha-host3, because ha-host1 goes out of service.",
+        "Host ha-host3 was fenced.",
+        "Failover from ha-host3: restarted web1 on ha-host2.",
+        "VM web1 has started on ha-host2, after the loss of ha-host3.",
+        "A VM has failed: web1 on ha-host2 (monitor: panic).",
+        "VM web1 has started on ha-host2, after its failure.",
+        "VM web1 runs again on ha-host2.",
+        "VM web1 has stopped on ha-host2, on request.",
+    ]
+    assert site.history("db1") == other

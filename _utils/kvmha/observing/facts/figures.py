@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from kvmha.notifications.format_message import Message
+from kvmha.history.entry import Entry
+
+EVENTS = 20  # on the page
 
 
 @dataclass(frozen=True)
@@ -18,7 +20,7 @@ class Space:
 
 @dataclass(frozen=True)
 class Figures:
-    """A host's ``memory`` in bytes, its ``cpus``, and the history of its watcher.
+    """A host's ``memory`` in bytes, its ``cpus``, and the last entries of its ``history``.
 
     ``space`` is by mount point or name of the volume group, for all storage that has responded.
     """
@@ -26,4 +28,4 @@ class Figures:
     memory: int
     cpus: int
     space: Mapping[str, Space] = field(default_factory=dict)
-    messages: tuple[Message, ...] = ()
+    history: tuple[Entry, ...] = ()

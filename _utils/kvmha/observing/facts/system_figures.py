@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import time
 from contextlib import suppress
 from functools import partial
 
@@ -10,13 +11,18 @@ from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
+from kvmha.history.caller import SCHEDULE
+from kvmha.history.entry import DONE, Entry
+from kvmha.history.query import Query
 from kvmha.host import system as host
-from kvmha.notifications import system_outbox as outbox
-from kvmha.observing.facts.figures import Figures, Space
+from kvmha.notifications import system_history as history
+from kvmha.observing.facts.figures import EVENTS, Figures, Space
 from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.tasks.system_child import in_child
+
+_MONTH = 31 * 86_400
 
 
 @looks
@@ -40,8 +46,14 @@ def figures(here: NodeContext) -> Figures:
         host.memory(),
         os.cpu_count() or 0,
         {name: space for spaces in found for name, space in spaces.items()},
-        tuple(outbox.messages(outbox.ROOT, outbox.HISTORY)),
+        _last_events(),
     )
+
+
+def _last_events() -> tuple[Entry, ...]:
+    """Each night's backups would fill the page."""
+    entries = history.read(Query(since=time.time() - _MONTH))
+    return tuple(it for it in entries if (it.user, it.outcome) != (SCHEDULE.user, DONE))[-EVENTS:]
 
 
 def _of_filesystem(filesystem: Filesystem, seconds: float) -> dict[str, Space]:

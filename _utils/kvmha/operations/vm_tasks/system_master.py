@@ -19,7 +19,7 @@ from kvmha.operations.vm_tasks import system_node
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.tasks.record import RUNNING, Record
 
-_COLUMNS = ("VM", "task", "node", "began", "state", "")
+_COLUMNS = ("VM", "task", "node", "user", "began", "state", "")
 _ANY = Focus(any_node=True)
 
 
@@ -102,7 +102,8 @@ def _row(task: Record, now: float) -> tuple[str, ...]:
     state = f"{task.state} after {age(task.ended - task.began)}" if task.ended else task.state
     detail = _progress(task) if task.state == RUNNING else task.outcome
     what, began = f"{task.kind} {task.subject}".strip(), f"{age(max(now - task.began, 0))} ago"
-    return tuple(map(printable.line, (task.vm, what, task.node, began, state, detail)))
+    cells = (task.vm, what, task.node, task.user or "-", began, state, detail)
+    return tuple(map(printable.line, cells))
 
 
 def _progress(task: Record) -> str:

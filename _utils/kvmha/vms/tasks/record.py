@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY
+from kvmha.history.caller import started_by
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE, ADOPTION = "merge", "disk move", "adoption"
@@ -33,6 +34,7 @@ class Record:
     percent: int = 0
     ended: float = 0.0
     outcome: str = ""
+    user: str = ""
 
     @property
     def job(self) -> str:
@@ -72,12 +74,12 @@ def cancellation(vm: str, job: str) -> str:
     return f"{vm} is busy with {job}, which is cancelled"
 
 
-def busy(vm: str, job: str) -> Refused:
+def busy(vm: str, job: str, user: str = "") -> Refused:
     """Return the error for a VM that ``job`` has locked."""
     hint = "repeat the command when that has finished"
     if is_task(job):
         hint = f"wait for it: salt-run kvmha.tasks {vm}; or end it: salt-run kvmha.cancel {vm}"
-    return Refused(f"{vm} is busy with {job}", hint=hint)
+    return Refused(f"{vm} is busy with {started_by(job, user)}", hint=hint)
 
 
 def _with_article(kind: str) -> str:

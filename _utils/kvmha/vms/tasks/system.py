@@ -12,6 +12,8 @@ from typing import TypeVar
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused, TimedOut, of_system
+from kvmha.history import caller
+from kvmha.history.system_recording import on_host
 from kvmha.host import system_room as room
 from kvmha.vms import system_lock as lock
 from kvmha.vms.tasks.record import CANCELLED, DONE, FAILED, GIVING_WAY, INTERRUPTED, RUNNING, Record
@@ -131,11 +133,12 @@ def running(
     folder: str, kind: str, node: str, tell: Callable[[str], None], subject: str = ""
 ) -> Iterator[Task]:
     """Lock the VM of ``folder``, which need not exist, and record how the block ends."""
-    record = Record(Path(folder).name, kind, node, time.time(), subject)
+    record = Record(Path(folder).name, kind, node, time.time(), subject, user=caller.current().user)
     if kind in GIVING_WAY and (reason := _ended_since(record.began - _LEAVING_SECONDS)):
         text = f"the tasks on {node} have just been cancelled {reason}"
         raise Refused(text, hint=f"repeat the {kind} in five minutes")
-    with lock.vm_lock(folder, record.job):
+    title = " ".join(filter(None, (kind, subject, f"of {record.vm} on {node}")))
+    with lock.vm_lock(folder, record.job), on_host(kind, title, [record.vm]) as recording:
         task = Task(folder, record, tell)
         task.write(record)
         _forget_old(_path(folder, kind).parent)
@@ -145,10 +148,12 @@ def running(
             state = CANCELLED if isinstance(error, Cancelled) else FAILED
             text = str(of_system(error) if isinstance(error, OSError) else error)
             task.write(replace(task.record, state=state, ended=time.time(), outcome=text))
+            recording.end(state, text)
             if state == FAILED:
                 _ON_FAILURE.get()(task.record)
             raise
         task.write(replace(task.record, state=DONE, ended=time.time()))
+        recording.end(DONE, task.record.outcome)
 
 
 @contextmanager

@@ -6,8 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from kvmha.core.values import age, rounded_size, timestamp, utc
+from kvmha.history.entry import merged
+from kvmha.history.query import sentence
 from kvmha.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
-from kvmha.notifications.history import merged
 from kvmha.observing.facts.aspects import (
     Aspect,
     Crm,
@@ -15,7 +16,7 @@ from kvmha.observing.facts.aspects import (
     VmBackups,
     known,
 )
-from kvmha.observing.facts.figures import Figures
+from kvmha.observing.facts.figures import EVENTS, Figures
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.status import Place, Status
 from kvmha.observing.problems.vms import is_hidden
@@ -25,7 +26,6 @@ from kvmha.vm_backup.format_records import Attempts, History
 
 BAD, ODD = "bad", "odd"
 _TIGHT, _FULL = 0.9, 0.99  # used share
-_EVENTS = 20
 _RECORDED = 180  # seconds within which a watcher records an event
 _ALIKE = 3  # problems with one code that are shown unfolded
 
@@ -102,7 +102,7 @@ class Overview:
     def events(self) -> list[Row]:
         """Return time, age and text of the last events, newest first."""
         now = self.status.snapshot.time
-        newest = sorted(set(self._events()), reverse=True)[:_EVENTS]
+        newest = sorted(set(self._events()), reverse=True)[:EVENTS]
         return [
             (Cell(utc(time, "%Y-%m-%d %H:%M:%S")), Cell(_ago(now - time)), Cell(text))
             for time, text in newest
@@ -195,11 +195,12 @@ class Overview:
 
     def _events(self) -> Iterator[tuple[float, str]]:
         """Yield the history of the watchers, and the events of the status that it lacks."""
-        history = merged({node: figures.messages for node, figures in self.figures.items()})
-        yield from ((it.time, it.sentence) for it in history)
+        history = merged(it for figures in self.figures.values() for it in figures.history)
+        for it in history:
+            yield it.time, f"{it.user}: {sentence(it)}" if it.user else sentence(it)
         for time, text, kind, words in self._events_of_status():
             near = (it for it in history if it.kind == kind and abs(it.time - time) < _RECORDED)
-            if not any(words in it.sentence for it in near):
+            if not any(words in it.text for it in near):
                 yield time, text
 
     def _events_of_status(self) -> Iterator[tuple[float, str, str, str]]:

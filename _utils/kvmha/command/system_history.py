@@ -1,0 +1,38 @@
+"""``kvmha history``, and the record of this host's changing commands."""
+
+from __future__ import annotations
+
+import argparse
+import shlex
+import socket
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from kvmha.history import caller
+from kvmha.history.entry import COMMAND
+from kvmha.history.query import Query, lines
+from kvmha.history.system_recording import local_user, on_host
+from kvmha.notifications import system_history as history
+from kvmha.pacemaker.system_poweroff import OWN_PART
+
+_UNRECORDED = ("vms", "history", OWN_PART)
+
+
+def listing(root: Path, names: str, since: str, until: str) -> list[str]:
+    """Return this host's copy of the history as a table. It needs no running cluster."""
+    query = Query.parse(names.replace(",", " ").split(), since, until, time.time())
+    return lines(history.read(query, root), query.since)
+
+
+@contextmanager
+def recorded(argv: Sequence[str], given: argparse.Namespace, root: Path) -> Iterator[None]:
+    """Record the block as the command ``argv``, unless that only shows something."""
+    if given.command in _UNRECORDED or getattr(given, "test", False):
+        yield
+        return
+    text = f"kvmha {shlex.join(argv)} on {socket.gethostname()}"
+    vms = [given.vm] if "vm" in given else []
+    with caller.serving(caller.Caller(local_user())), on_host(COMMAND, text, vms, root):
+        yield

@@ -1,0 +1,100 @@
+"""The part of the history that a person asks for, and its text."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from fnmatch import fnmatchcase
+
+from kvmha.core import printable
+from kvmha.core.errors import KvmhaError
+from kvmha.core.values import age, milliseconds, utc
+from kvmha.history.entry import (
+    BEGUN,
+    COMMAND,
+    CONVERTED,
+    LATEST,
+    MOVED,
+    STARTED,
+    STOPPED,
+    Entry,
+    merged,
+)
+
+_NOTICED = 15.0  # seconds after a command in which a watcher may notice its effect
+
+
+@dataclass(frozen=True)
+class Query:
+    """The entries between two times about ``vms``, which are names or patterns; or about all."""
+
+    vms: tuple[str, ...] = ()
+    since: float = 0.0
+    until: float = LATEST
+
+    @classmethod
+    def parse(cls, vms: Sequence[str], since: str, until: str, now: float) -> Query:
+        """Read the arguments of a command; raise KvmhaError for a wrong time."""
+        first, last = _time("since", since, now), _time("until", until, now) if until else LATEST
+        if first > min(now, last):
+            text = f"since ({utc(first)}) is later than {'until' if first > last else 'now'}"
+            raise KvmhaError(text, hint="give an earlier time for since")
+        return cls(tuple(vms), first, last)
+
+    def select(self, entries: Iterable[Entry]) -> list[Entry]:
+        """Return the matching ``entries``, each once, the oldest first."""
+        found = self._about_vms(merged(entries)) if self.vms else merged(entries)
+        return [it for it in found if self.since <= max(it.time, it.ended) and it.time < self.until]
+
+    def _about_vms(self, entries: Sequence[Entry]) -> list[Entry]:
+        """Include the commands during which one of the VMs started, stopped or moved."""
+        known = {name for it in entries for name in _names(it)}
+        names = {name for name in known if any(fnmatchcase(name, it) for it in self.vms)}
+        for entry in reversed(entries):
+            names.update(*(old for vm, old in entry.former_names.items() if vm in names))
+        own = {it.id for it in entries if names.intersection(_names(it))}
+        moves = [it.time for it in entries if it.id in own and it.kind in (STARTED, STOPPED, MOVED)]
+
+        def may_be_cause(it: Entry) -> bool:
+            end = max(it.time, it.ended) + _NOTICED
+            return it.kind == COMMAND and bisect_left(moves, it.time) < bisect_left(moves, end)
+
+        return [it for it in entries if it.id in own or may_be_cause(it)]
+
+
+def lines(entries: Sequence[Entry], since: float) -> list[str]:
+    """Return ``entries`` as a table."""
+    if not entries:
+        return [f"Nothing was recorded since {utc(since)}."]
+    rows = [
+        (utc(it.time, "%Y-%m-%d %H:%M:%S"), it.kind, it.user or "-", sentence(it)) for it in entries
+    ]
+    return printable.table([("time (UTC)", "event", "user", ""), *rows])
+
+
+def sentence(entry: Entry) -> str:
+    """Return the text of ``entry`` with its outcome."""
+    outcome = "begun, no end recorded yet" if entry.outcome == BEGUN else entry.outcome
+    if entry.ended:
+        outcome += f" after {age(entry.ended - entry.time)}"
+    return ": ".join(filter(None, (entry.text, outcome, entry.detail)))
+
+
+def _names(entry: Entry) -> Sequence[str]:
+    return re.findall(r"[\w.-]*\w", entry.text) if entry.id.startswith(CONVERTED) else entry.vms
+
+
+def _time(argument: str, text: str, now: float) -> float:
+    with suppress(ValueError):
+        return max(now - milliseconds(text) / 1000, 0)
+    with suppress(ValueError):
+        moment = datetime.fromisoformat(text.removesuffix("Z"))
+        return min(max(moment.replace(tzinfo=moment.tzinfo or timezone.utc).timestamp(), 0), LATEST)
+    hint = (
+        "give an age such as 12h or 365d, or a time in UTC such as 2026-12-24 or 2026-12-24T18:00"
+    )
+    raise KvmhaError(f"{argument}: {text!r} is not a time", hint=hint)

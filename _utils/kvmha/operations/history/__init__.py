@@ -1,0 +1,1 @@
+"""List the history of the cluster from the master."""

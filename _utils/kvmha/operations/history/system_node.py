@@ -1,0 +1,25 @@
+"""A node's copy of the history."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+
+from kvmha.calls.system_node_calls import Minion, looks
+from kvmha.history.entry import Entry
+from kvmha.history.query import Query
+from kvmha.notifications import system_history as history
+
+
+@dataclass(frozen=True)
+class Copy:
+    """The ``entries`` of a node, whose clock shows ``now``."""
+
+    now: float
+    entries: tuple[Entry, ...]
+
+
+@looks
+def read(_here: Minion, query: Query, most: int) -> Copy:
+    """Return the last ``most`` entries that match ``query``."""
+    return Copy(time.time(), tuple(history.read(query)[-most:]))

@@ -1,0 +1,174 @@
+"""The one place where the master records its changing commands. See ADR 101."""
+
+from __future__ import annotations
+
+import re
+import threading
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any
+
+from kvmha.core import read_only, secrets, serialize
+from kvmha.history.caller import Caller
+from kvmha.history.entry import COMMAND, DONE, FAILED
+from kvmha.history.system_recording import Recording, harmless, local_user
+from kvmha.history.system_store import Batch, Store
+from kvmha.pillar.document import secrets_of
+from kvmha.spec.cluster import ClusterSpec
+
+_ONLY_OUTPUT = ("report", "schema")  # these write no more than the file that they are asked for
+_RIDING, _DELIVERED = 6, 60  # lines of the master's log
+_thread = threading.local()  # Salt's loader discards a context variable after each state
+
+
+@dataclass(frozen=True)
+class Rider:
+    """The metadata of a command's Salt jobs: its caller, and the end of the master's log."""
+
+    caller: Caller
+    batch: Batch = field(default_factory=Batch)
+
+
+class Command(Recording):
+    """A command on the master. ``post`` sends lines to the nodes, once one of them has answered."""
+
+    def __init__(self, opts: Mapping[str, Any], text: str, by: Caller, vms: Iterable[str]) -> None:
+        super().__init__(COMMAND, text, by, vms)
+        self.post: Callable[[Batch], None] | None = None
+        self.hidden: frozenset[str] = frozenset()
+        self._cache, self._rider = str(opts.get("cachedir", "")), Rider(by)
+        self._former_names: dict[str, tuple[str, ...]] = {}
+
+    def works_on(self, cluster: ClusterSpec, pillar: Mapping[str, Any]) -> None:
+        """Write the beginning to the history of ``cluster``, unless that was done before."""
+        if self.store or not self._cache:
+            return
+        self.hidden |= frozenset(secrets_of(pillar).values())
+        self._former_names = {vm.name: vm.former_names for vm in cluster.vms}
+        self.concerns(self.entry.vms)
+        self.keep_in(store := Store.of_master(self._cache, cluster.cluster.first_name))
+        self._rider = replace(self._rider, batch=harmless(lambda: store.latest(_RIDING)) or Batch())
+
+    def concerns(self, data: object) -> None:
+        """List the command under each VM that ``data`` names, by itself or as a resource."""
+        words = re.findall(r"[\w.-]+", " ".join(_texts(data)))
+        named = {*words, *(it.removeprefix("vm-") for it in words)} & self._former_names.keys()
+        vms = tuple(sorted(named.union(self.entry.vms)))
+        former = {vm: names for vm in vms if (names := self._former_names.get(vm))}
+        self.entry = replace(self.entry, vms=vms, former_names=former)
+
+    def metadata(self) -> dict[str, Any]:
+        """Return Salt's ``metadata`` for a job. Nodes with an earlier release ignore it."""
+        return {"kvmha": serialize.to_dict(self._rider)}
+
+    def end(self, outcome: str, detail: str = "") -> None:
+        """Also tell the nodes."""
+        if self.entry.ended:
+            return
+        if not self.store and self._cache:
+            self.keep_in(Store.of_master(self._cache))
+        lines = secrets.without_values(detail, self.hidden).splitlines()
+        super().end(outcome, " ".join(secrets.shown("", it.strip()) or "" for it in lines))
+        if (store := self.store) and (post := self.post):
+            harmless(lambda: post(store.latest(_DELIVERED)), seconds=10)
+        if self.store:
+            harmless(self.store.trim, seconds=60)  # seldom has any work
+
+
+def current() -> Command | None:
+    """Return the changing command that this thread performs."""
+    command: Command | None = getattr(_thread, "command", None)
+    return command if command and not command.entry.ended else None
+
+
+def recorded(function: Callable[..., Any], run: Callable[..., Any]) -> Callable[..., Any]:
+    """Return ``run``, which calls the runner ``function``, with a record of changing calls."""
+
+    def call(*args: Any, **given: Any) -> Any:
+        work = partial(run, *args, **given)
+        return _record(function, given, work) if _is_changing(function, given) else work()
+
+    return call
+
+
+def _record(function: Callable[..., Any], given: Mapping[str, Any], run: Callable[[], Any]) -> Any:
+    salt = function.__globals__
+    shown = (f"{key}={_shown(key, it)}" for key, it in given.items() if not key.startswith("__"))
+    text = " ".join([function.__name__, *shown])
+    names = " ".join(_texts(given.get("name"))).replace(",", " ").split()
+    vms = [name for name in names if re.fullmatch(r"[\w.-]{1,64}", name)]
+    with _performing(Command(salt.get("__opts__", {}), text, _caller(salt), vms)) as command:
+        command.hidden = frozenset(_texts((given.get("pillar") or {}).get("kvmha_secrets")))
+        answer = run()
+        if isinstance(answer, Mapping) and answer.get("retcode"):
+            reason = "\n".join(_texts([*map(answer.get, ("problems", "failures", "comment"))]))
+            command.end(FAILED, reason or command.entry.detail)
+        return answer
+
+
+def begin_orchestration(salt: Mapping[str, Any], vms: Iterable[str] = ()) -> None:
+    """Record the orchestration of a state with the globals ``salt``, unless it is in a command."""
+    if not (current() or salt["__opts__"].get("test")):
+        by = _named(salt.get("__user__"), salt.get("__orchestration_jid__"), salt["__opts__"])
+        text = f"state.orchestrate {salt.get('__low__', {}).get('__sls__', 'kvmha')}"
+        _thread.command = _thread.orchestration = Command(salt["__opts__"], text, by, vms)
+
+
+def end_orchestration(results: Iterable[Mapping[str, Any]]) -> None:
+    """Record the first failure among the ``results`` of the states, or the success."""
+    if not (command := current()):
+        return
+    failed = [it for it in results if it.get("result") is False]
+    first = min(failed, key=lambda it: it.get("__run_num__", 0), default={})
+    reason = ": ".join(_texts([first.get("__id__"), first.get("comment")]))
+    if command is getattr(_thread, "orchestration", None):
+        command.end(FAILED if failed else DONE, reason)
+    else:  # kvmha.deploy prints its failures, and need not return them
+        command.entry = replace(command.entry, detail=reason)
+
+
+@contextmanager
+def _performing(command: Command) -> Iterator[Command]:
+    before, _thread.command = current(), command
+    try:
+        with command.ending():
+            yield command
+    finally:
+        _thread.command = before
+
+
+def _is_changing(function: Callable[..., Any], given: Mapping[str, Any]) -> bool:
+    name = function.__name__
+    only_shows = name in _ONLY_OUTPUT or (name == "adopt_vm" and not given.get("name"))
+    return not (only_shows or given.get("test") or read_only.is_promised(function.__doc__))
+
+
+def _caller(salt: Mapping[str, Any]) -> Caller:
+    """Salt gives user and job to one file of each runner's name, and kvmha has many files."""
+    told = getattr(salt.get("__salt__", {}).get("state.orchestrate"), "__globals__", salt)
+    return _named(told.get("__user__"), told.get("__jid__"), salt.get("__opts__", {}))
+
+
+def _named(user: object, job: object, opts: Mapping[str, Any]) -> Caller:
+    """Salt forgets who has called sudo if ``salt-run`` becomes the user of the master."""
+    is_local = not user or str(opts.get("__cli", "")).endswith("salt-run")
+    return Caller(local_user() if is_local else str(user), str(job or ""))
+
+
+def _shown(name: str, value: object) -> str:
+    if name == "pillar":
+        return "(not recorded)"
+    plain = secrets.without_secrets(value)
+    text = ",".join(map(str, plain)) if isinstance(plain, list) else str(plain)
+    return secrets.shown(name, repr(text) if " " in text else text) or ""
+
+
+def _texts(data: object) -> Iterator[str]:
+    """Yield the values at any depth of plain data."""
+    if isinstance(data, Mapping | list | tuple):
+        for item in data.values() if isinstance(data, Mapping) else data:
+            yield from _texts(item)
+    elif data is not None:
+        yield str(data)

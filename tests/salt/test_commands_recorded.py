@@ -1,0 +1,96 @@
+"""Each changing command leaves its beginning and its end, and nothing else leaves anything."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import os
+import runpy
+import signal
+import subprocess
+
+import pytest
+
+from kvmha.core import files, read_only
+from kvmha.core.errors import KvmhaError
+from kvmha.core.wait import eventually
+from kvmha.history import caller
+from kvmha.history.system_store import Store
+from kvmha.salt_adapter.modules import disruptive
+from kvmha.salt_adapter.system_salt_master import Master
+from salt import payload
+from tests.salt.conftest import ROOT
+
+SECRET = "hunter2-in-the-pillar"
+
+
+def test_each_runner_function_is_recorded_unless_it_changes_nothing(tmp_path, monkeypatch):
+    def load(*_, **__):
+        raise KvmhaError(f"cannot use {SECRET}")
+
+    monkeypatch.setattr(Master, "load", load)
+    opts = {"cachedir": str(tmp_path), "pillar_roots": {}, "quiet": True}
+    salt = {"__opts__": opts, "__context__": {}, "__user__": "alice", "__jid__": "17"}
+    store, recorded = Store.of_master(str(tmp_path)), set()
+    for path in ROOT.glob("_runners/kvmha*.py"):
+        for name, function in runpy.run_path(str(path), salt, "runner").items():
+            if name.startswith("_") or getattr(function, "__module__", "") != "runner":
+                continue
+            known = inspect.signature(function).parameters
+            named = (it for it in known.values() if it.kind is it.POSITIONAL_OR_KEYWORD)
+            given = {it.name: "web1" for it in named if it.default is it.empty or it.name == "name"}
+            given |= {"pillar": {"kvmha_secrets": {"a": SECRET}}} if "pillar" in known else {}
+            if "test" in known:
+                function(**given, test=True)
+            function(**given)
+            found = list(store.entries())
+            store.remove()
+            if read_only.is_promised(function.__doc__) or name in ("report", "schema"):
+                assert not found, name
+                continue
+            assert [(it.text.split()[0], it.user, it.job, it.outcome) for it in found] == [
+                (name, "alice", "17", outcome) for outcome in ("begun", "failed")
+            ]
+            assert "pillar" not in known or SECRET not in repr(found)
+            recorded.add(name)
+    assert recorded > {"deploy", "stop_vm", "delete_backup", "drill", "adopt_vm"}
+
+
+@pytest.mark.parametrize("metadata", [{}, {"kvmha": {"caller": {"user": "alice"}}}])
+def test_a_node_records_only_the_jobs_that_no_command_has_sent(tmp_path, monkeypatch, metadata):
+    @disruptive("fences {node}", hits="node")
+    def fence(node: str, key: str) -> str:
+        return key and node and caller.current().user
+
+    job = {"pid": os.getpid(), "jid": "17", "user": "bob", "fun": "state.apply"}
+    files.write(tmp_path / "proc/17", payload.dumps(job | {"metadata": metadata}))
+    monkeypatch.setitem(globals(), "__opts__", {"cachedir": str(tmp_path)})
+    monkeypatch.setattr(Store, "of_host", lambda *_: Store(tmp_path))
+    fence(node="h2", key=SECRET, test=True)
+    assert fence(node="h2", key=SECRET, confirm="h2") == ("alice" if metadata else "bob")
+    found = list(Store(tmp_path).entries())
+    assert [it.outcome for it in found] == ([] if metadata else ["begun", "done"])
+    assert all(".fence h2 in state.apply on " in it.text for it in found)
+
+
+@pytest.mark.slow
+def test_a_real_master_records_user_job_and_outcome(salt, monkeypatch):
+    monkeypatch.setenv("SUDO_USER", "alice")
+    holder = salt.folder / "cache/kvmha/alpha.job"
+    holder.unlink(missing_ok=True)
+    stop = ("salt-run", "kvmha.stop_vm", "web1", "confirm=web1")
+    with subprocess.Popen(salt.argv(*stop)) as first:
+        try:
+            eventually(lambda: "" if holder.exists() else "no lock", timeout=300, interval=0.05)
+            first.send_signal(signal.SIGSTOP)
+            salt.run("salt-run", "state.orchestrate", "kvmha")
+        finally:
+            first.kill()
+    salt.run(*stop)
+    answer = json.loads(salt.run("salt-run", "kvmha.history", "--out=json").stdout)
+    killed, refused, failed = entries = answer["entries"][-3:]
+    assert [it["outcome"] for it in entries] == ["killed", "failed", "failed"]
+    assert all(it["user"] == "sudo_alice" and it["job"].isdigit() for it in entries)
+    assert killed["text"] == failed["text"] == "stop_vm name=web1 confirm=web1"
+    assert "is busy with" in refused["detail"] and "started by sudo_alice" in refused["detail"]
+    assert ["ha-host3" in note for note in answer["notes"]] == [True]
