@@ -16,6 +16,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
 from kvmha.history import caller
 from kvmha.history.system_store import Store
+from kvmha.pillar import load
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter.modules import disruptive
 from kvmha.salt_adapter.system_salt_master import Master
 from salt import payload
@@ -25,10 +27,10 @@ SECRET = "hunter2-in-the-pillar"
 
 
 def test_each_runner_function_is_recorded_unless_it_changes_nothing(tmp_path, monkeypatch):
-    def load(*_, **__):
+    def refuse(*_, **__):
         raise KvmhaError(f"cannot use {SECRET}")
 
-    monkeypatch.setattr(Master, "load", load)
+    monkeypatch.setattr(Master, "load", refuse)
     opts = {"cachedir": str(tmp_path), "pillar_roots": {}, "quiet": True}
     salt = {"__opts__": opts, "__context__": {}, "__user__": "alice", "__jid__": "17"}
     store, recorded = Store.of_master(str(tmp_path)), set()
@@ -71,6 +73,16 @@ def test_a_node_records_only_the_jobs_that_no_command_has_sent(tmp_path, monkeyp
     found = list(Store(tmp_path).entries())
     assert [it.outcome for it in found] == ([] if metadata else ["begun", "done"])
     assert all(".fence h2 in state.apply on " in it.text for it in found)
+
+
+def test_the_caller_of_an_orchestration_does_not_own_the_masters_files(tmp_path, example):
+    opts = {"__role": "master", "conf_file": str(tmp_path / "master"), "user": "sudo_alice"}
+    commands.begin_orchestration({"__opts__": opts, "__user__": "sudo_alice"})
+    try:
+        Master.of_state(opts, {}, {}).keep(load(example("lab")), "ssh.json", {})
+    finally:
+        commands.end_orchestration([])
+    assert (tmp_path / "kvmha/alpha/ssh.json").stat().st_uid == os.geteuid()
 
 
 @pytest.mark.slow

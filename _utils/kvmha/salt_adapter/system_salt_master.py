@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import functools
+import os
+import pwd
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from dataclasses import dataclass, field
@@ -53,7 +55,13 @@ class Master:
     def of_state(
         cls, opts: Mapping[str, Any], pillar: Mapping[str, Any], context: MutableMapping[str, Any]
     ) -> Master:
-        """Return the master for a state, which shares its run by Salt's ``context``."""
+        """Return the master for a state, which shares its run by Salt's ``context``.
+
+        In an orchestration, Salt replaces the option ``user`` by the caller, such as
+        ``sudo_alice``. That may be no account, and must not own the master's files.
+        """
+        if (command := commands.current()) and opts.get("user") == command.entry.user:
+            opts = {**opts, "user": pwd.getpwuid(os.geteuid()).pw_name}
         return cls(opts, pillar, run_of(context))
 
     @classmethod
