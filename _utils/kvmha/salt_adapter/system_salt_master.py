@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import functools
+import os
+import pwd
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from dataclasses import dataclass, field
@@ -18,6 +20,7 @@ from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
 from kvmha.jobs.run_record import Run, run_of
 from kvmha.pillar.document import own_document
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter import system_pki as pki
 from kvmha.salt_adapter.master_pillar import own_pillar
@@ -52,7 +55,13 @@ class Master:
     def of_state(
         cls, opts: Mapping[str, Any], pillar: Mapping[str, Any], context: MutableMapping[str, Any]
     ) -> Master:
-        """Return the master for a state, which shares its run by Salt's ``context``."""
+        """Return the master for a state, which shares its run by Salt's ``context``.
+
+        In an orchestration, Salt replaces the option ``user`` by the caller, such as
+        ``sudo_alice``. That may be no account, and must not own the master's files.
+        """
+        if (command := commands.current()) and opts.get("user") == command.entry.user:
+            opts = {**opts, "user": pwd.getpwuid(os.geteuid()).pw_name}
         return cls(opts, pillar, run_of(context))
 
     @classmethod
@@ -121,6 +130,8 @@ class Master:
         """Return the digest of the document, by which nodes know it, and the cluster."""
         digest, cluster = own_pillar(self.opts["id"], self.pillar, spec)
         pki.refuse_unverifiable(self.opts, [node.minion_id for node in cluster.nodes])
+        if command := commands.current():
+            command.works_on(cluster, self.pillar)
         return digest, cluster
 
     def in_service(self, cluster: ClusterSpec) -> list[str]:
