@@ -377,7 +377,7 @@ def failover_proven(
 def disks_copied(name: str) -> dict[str, Any]:
     """Move and convert the disks that ``completed`` has found. Runs on the master.
 
-    Other jobs can run meanwhile.
+    Also runs unattended installations. Other jobs can run meanwhile.
 
     .. code-block:: yaml
 

@@ -16,6 +16,7 @@ from kvmha.corosync.warnings import single_link
 from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
 from kvmha.deployment import preflight as deployment_preflight
 from kvmha.deployment import system_failover as failover
+from kvmha.deployment import system_installations as installations
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment import system_reinstalled as reinstalled
 from kvmha.deployment.cluster_plan import CLUSTER, Part
@@ -129,9 +130,9 @@ def plan(
         if step.function != RESTART and (node == leader or not step.is_once)
         if answer.of(step).plan and answer.of(step).error is None
     ]
+    decided.deferred = installations.deferred(master, cluster)
     if leader and not (later or own.later or broken):
-        recorded = [node for node, answer in planned.items() if answer.is_recorded]
-        decided.due = due(cluster, parts, snapshot, leader, recorded)
+        decided.due = due(cluster, parts, snapshot, leader, _recorded(planned))
     else:
         decided.due = everything(cluster, parts)
     # The leader reads the VMs' locks again before it changes the CIB.
@@ -198,6 +199,10 @@ def _kept(planned: Answers, todo: Plan) -> list[str]:
     """Return the lines for what is not in the pillar, unless a step of the master removes it."""
     changed = {change.address for change in todo.changes}
     return kept.lines(it for answer in planned.values() for it in answer.kept if it not in changed)
+
+
+def _recorded(planned: Answers) -> list[str]:
+    return [node for node, answer in planned.items() if answer.is_recorded]
 
 
 def _ignores_memory(snapshot: Snapshot) -> bool:

@@ -192,6 +192,13 @@ class Vm(Removable):
         choices=SYSTEMS,
         example="windows",
     )
+    cdrom: str = field(
+        "path",
+        "ISO image in the CD drive, on the virtual machine's filesystem. It boots if the first "
+        "disk does not. `kvmha.cdrom` overrides it until this key changes.",
+        default="",
+        example="/srv/vmstore/iso/leap.iso",
+    )
     driver_disk: str = field(
         "path",
         "ISO image with drivers for the guest, on a cluster filesystem. It is attached as a CD.",

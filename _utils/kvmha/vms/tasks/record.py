@@ -10,7 +10,8 @@ from kvmha.history.caller import started_by
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE, ADOPTION = "merge", "disk move", "adoption"
-KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION)
+INSTALLATION = "installation"
+KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION, INSTALLATION)
 GIVING_WAY = (BACKUP, PROOF)  # the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
@@ -50,6 +51,7 @@ class Record:
             MERGE: f"to finish it: salt-run kvmha.delete_snapshot {self.vm} {self.subject} "
             f"confirm={self.vm}",
             DISK_MOVE: f"to finish it: {DEPLOY}",
+            INSTALLATION: f"to finish it: {DEPLOY}",
         }
         return steps.get(self.kind, "to finish it, repeat its command")
 
@@ -83,4 +85,4 @@ def busy(vm: str, job: str, user: str = "") -> Refused:
 
 
 def _with_article(kind: str) -> str:
-    return f"{'an' if kind in (IMPORT, ADOPTION) else 'a'} {kind}"
+    return f"{'an' if kind in (IMPORT, ADOPTION, INSTALLATION) else 'a'} {kind}"
