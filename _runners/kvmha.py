@@ -18,7 +18,7 @@ import kvmha
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
-from kvmha.jobs import progress
+from kvmha.jobs import attendant, progress
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_salt_run import answer_of, master_of, view, with_file
 from kvmha.salt_adapter import system_members as members
@@ -68,6 +68,14 @@ def deploy(
         answer = answer_of(__opts__, plan_with_places, pillar, minion, allow=allow)
         report = as_report(answer, time.monotonic() - began, salt_version)
         return exit_status(__context__, report["result"]) | report
+    if attendant.current().can_be_asked:
+        from kvmha.deployment.system_question import ask
+
+        answer = answer_of(__opts__, ask, pillar, minion, allow=allow, details=details)
+        allow = answer.pop("allow", allow)
+        if "problems" in answer or (answer and is_for_people(__opts__, "deploy")):
+            return exit_status(__context__, "problems" not in answer) | answer
+        began = time.monotonic()
     results = _orchestrate("kvmha", (pillar or {}) | {"kvmha_allow": allow}, minion)
     report = deployment_report.of_run(results, seconds=time.monotonic() - began)
     report |= {"failures": [with_file(__opts__, line) for line in report["failures"]]}

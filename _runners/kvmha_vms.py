@@ -15,7 +15,7 @@ __virtual__ = virtual(globals())
 
 @typed
 def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
-    """List VMs with state, host, addresses, memory, disk use and last backup. Changes nothing.
+    """List VMs with state, host, addresses, last backup, and usage. Changes nothing.
 
     Returns a table, or structured data with ``--out=json`` and over salt-api.
     Exits with 1 if the state of a VM is unknown.

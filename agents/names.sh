@@ -15,3 +15,4 @@ readonly SICK=kvmha-sick
 readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
+readonly HISTORY=kvmha-history

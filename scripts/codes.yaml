@@ -18,8 +18,8 @@ BAD_SIZE:
   - "The value is not a size with a unit."
   - "Specify a number and a unit, such as `16GiB`."
 BESIDE:
-  - "A key of kvmha is at the top level of the file, where kvmha ignores it."
-  - "Indent the key below `kvmha`, unless it belongs to another formula."
+  - "A key of kvmha is at the top level of the file, where kvmha ignores it. Or the file has an `include`, which the check does not follow."
+  - "Indent the key below `kvmha`, unless it belongs to another formula. Name included files, too."
 CAPACITY_UNKNOWN:
   - "The cluster is to place by memory, but a host has not recorded its capacity yet."
   - "Deploy, or first run the command in the hint to preview the moves."
@@ -52,9 +52,9 @@ HIDDEN_CHARACTER:
   - "Type the value again on one line."
 JINJA:
   - "`kvmha.validate_pillar` cannot check a file that contains Jinja."
-  - "Run `salt-run kvmha.plan`, which validates the rendered pillar."
+  - "Run it on the master without a file, to check the rendered pillar."
 KEY_REPEATED:
-  - "A key appears twice in one mapping. Salt rejects such a file."
+  - "A key appears twice in one mapping. Salt rejects such a file. Or two files set the same list, or a VM has both `cores` and `vcpus`."
   - "Merge the two entries."
 LEFT_EMPTY:
   - "A list has no value, and an empty list has a meaning of its own here."
@@ -87,8 +87,8 @@ OUT_OF_RANGE:
   - "The value is too small or too large."
   - "Use a value within the limits in the [pillar reference](pillar.md)."
 REREAD:
-  - "This number may not be read as you meant it: YAML drops leading and trailing zeros, and reads colons as base 60. A point never separates thousands."
-  - "Put text in quotes, and write numbers without separators."
+  - "This number may not be read as you meant it: YAML drops leading and trailing zeros, and reads colons as base 60. A point never separates thousands. Memory without a unit is read as MiB."
+  - "Put text in quotes, write numbers without separators, and give sizes a unit."
 SECRET_INLINE:
   - "A password appears in the `kvmha` document."
   - "Move it to `kvmha_secrets` and refer to it by name. For URLs, kernel command lines and domain XML, follow the hint."

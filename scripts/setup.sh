@@ -12,7 +12,7 @@ LAB_PACKAGES="python3 python3-venv python3-dev python3-pip build-essential flex 
 CONTRACT_PACKAGES="strace openssh-server iptables firewalld iputils-ping dmsetup corosync pacemaker pacemaker-cli-utils resource-agents cluster-glue sbd
  ocfs2-tools gfs2-utils xfsprogs lvm2 open-iscsi multipath-tools xorriso libvirt-clients libvirt-daemon libvirt-daemon-driver-qemu qemu-system-x86
  ipxe ovmf swtpm swtpm-tools qemu-utils libxml2-utils rpm createrepo-c zypper chromium chromium-driver prometheus-node-exporter
- python3-aiosmtpd openssl shellcheck zsh"
+ python3-aiosmtpd curl openssl shellcheck zsh"
 
 need_root() {
     [ "$(id -u)" = 0 ] || die "this needs root: it makes a network namespace and installs packages" \

@@ -789,6 +789,22 @@ kvmha:
           $type: text
           $default: ''
           $match: ([A-Za-z0-9_][\w.\-]*)?
+      description:
+        $name: Description
+        $type: text
+        $default: ''
+        $help: One line for people, which 'kvmha.vms' shows. It does not affect the virtual machine. For
+          example "Orders database, ask Kim".
+      tags:
+        $name: Tags
+        $type: edit-group
+        $help: Labels by which commands select virtual machines, as in 'kvmha.backup_vm tag:prod'. For
+          example prod.
+        $default: []
+        $prototype:
+          $type: text
+          $default: ''
+          $match: ([A-Za-z0-9_][\w.\-]*)?
       state:
         $name: State
         $type: select
@@ -809,13 +825,14 @@ kvmha:
         $type: text
         $default: ''
         $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
-        $help: 'Memory size. Not needed with ''state: absent''. For example 2GiB.'
+        $help: 'Memory size. A number from 512 to 131072 without a unit is read as MiB, with a warning.
+          Not needed with ''state: absent''. For example 2GiB.'
       vcpus:
         $name: vCPUs
         $type: number
         $default: 1
         $min: 1
-        $help: Number of virtual CPUs. At least 1. For example 2.
+        $help: Number of virtual CPUs. 'cores' is another name for this key. At least 1. For example 2.
       filesystem:
         $name: Filesystem
         $type: text
@@ -934,7 +951,7 @@ kvmha:
       install:
         $name: Install
         $type: group
-        $help: An installation that runs once, before the cluster starts the VM.
+        $help: An installation that runs once, on new disks.
         iso:
           $name: ISO
           $type: text
@@ -980,7 +997,7 @@ kvmha:
           $type: text
           $default: 7200s
           $match: (\d+(\.\d+)? *(ms|s|min|h))?
-          $help: Timeout for the installation. At least 1s. For example 2h.
+          $help: Timeout for an unattended installation. At least 1s. For example 2h.
       interfaces:
         $name: Interfaces
         $type: edit-group
@@ -1048,6 +1065,13 @@ kvmha:
         $default: ''
         $help: 'Operating system that the hardware is chosen for. ''windows'' adds UEFI with Secure Boot
           and a TPM. Default: ''linux'' for a new virtual machine; others keep their hardware.'
+      cdrom:
+        $name: Cdrom
+        $type: text
+        $default: ''
+        $match: (/\S*)?
+        $help: ISO image in the CD drive, on the virtual machine's filesystem. It boots if the first disk
+          does not. 'kvmha.cdrom' overrides it until this key changes. For example /srv/vmstore/iso/leap.iso.
       driver_disk:
         $name: Driver disk
         $type: text
@@ -1086,6 +1110,13 @@ kvmha:
           $type: text
           $default: ''
           $match: ([A-Za-z0-9_][\w.\-]*)?
+      pinned_to:
+        $name: Pinned to
+        $type: text
+        $default: ''
+        $match: ([A-Za-z0-9_][\w.\-]*)?
+        $help: The only node on which the virtual machine runs, such as the one with its USB or PCI device.
+          It then has no failover. For example ha-host1.
       tier:
         $name: Tier
         $type: text

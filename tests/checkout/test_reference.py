@@ -79,6 +79,7 @@ def test_every_code_of_the_status_is_on_its_page():
         *("observing/problems/guests.py", "vms/snapshots/listing.py"),
         "pacemaker/cib/marks.py",
         "observing/problems/settings.py",
+        "observing/problems/pinned.py",
         "observing/views/system_master_status.py",
         *("jobs/system_silence.py", "migration/system_master_starts.py"),
         *("deployment/preflight.py", "observing/problems/capacity.py", "migration/joining.py"),

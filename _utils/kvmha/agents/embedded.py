@@ -1168,6 +1168,7 @@ SOURCES["VirtualDomain"] = r"""#!/bin/bash
 #    fails its monitor. One that reboots is given time.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
 #  * A migration that fails leaves the VM running, unless it must leave its host.
+#  * On request, a VM boots once from its CD.
 # Installed by kvmha, which overwrites changes.
 source prelude.sh
 
@@ -1206,6 +1207,8 @@ source vm/halted.sh
 source vm/guest_check.sh
 
 source vm/placement.sh
+
+source vm/cdrom.sh
 
 source vm/start.sh
 
@@ -1898,6 +1901,7 @@ readonly SICK=kvmha-sick
 readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
+readonly HISTORY=kvmha-history
 """
 
 SOURCES["prelude.sh"] = r"""# -- The prelude of all agents -------------------------------------------------------------------
@@ -2774,6 +2778,50 @@ examine_taps() {
         fi
         if [[ ${tap_fault[$tap]} ]]; then note_fault "${tap_fault[$tap]}"; fi
     done
+}
+"""
+
+SOURCES["vm/cdrom.sh"] = r"""# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
+
+readonly cd_request=$folder/.boot-cd cd_drive=/machine/peripheral/ua-cdrom
+
+# Removes the request, and prints "boot-cd:WAY" unless it has expired.
+take_cd_request() {
+    local end way time
+    read -r end way 2> /dev/null < "$cd_request" || return 0
+    call rm -f "$cd_request" || return 0 # otherwise each start would boot the CD
+    printf -v time '%(%s)T' -1
+    if [[ $end =~ ^[0-9]+$ ]] && ((time <= end)); then echo "boot-cd:$way"; fi
+}
+
+set_cd_index() { # QEMU prints only errors
+    local answer
+    answer=$(libvirt qemu-monitor-command --hmp "$name" qom-set $cd_drive bootindex " $1") || return
+    [[ $answer != *[[:alpha:]]* ]]
+}
+
+press_keys() { # for "Press any key to boot from CD", which is over before anybody sees it
+    local i
+    for ((i = 0; i < 20; i++)); do
+        libvirt send-key "$name" KEY_BACKSPACE || return
+        pause 1
+    done
+}
+
+# QEMU gives the boot order to BIOS or UEFI at each reset. libvirt's own order begins at 1, and its
+# XML stays as it is. $1 is the request.
+boot_from_cd() {
+    local index
+    enter booting "once from the CD, on request"
+    index=$(libvirt qemu-monitor-command --hmp "$name" qom-get $cd_drive bootindex)
+    [[ $index =~ ^-?[0-9]+ ]] || return
+    index=${BASH_REMATCH[0]}
+    set_cd_index 0 || return
+    libvirt reset "$name" > /dev/null || return
+    if [[ $(domain_state) != running* ]]; then libvirt resume "$name" > /dev/null || return; fi
+    if [[ $1 == with-key ]]; then detach press_keys; fi
+    pause 2 # a BIOS that had begun to run resets the machine once more
+    set_cd_index "$index"
 }
 """
 
@@ -4195,6 +4243,7 @@ prepare_start() {
         echo "ocf-exit-reason:cannot prepare the UEFI or TPM state of $name in $folder"
         return 1
     fi
+    take_cd_request
 }
 
 await_libvirt() { # which may be starting or restarting
@@ -4206,12 +4255,13 @@ await_libvirt() { # which may be starting or restarting
     done
 }
 
-# The stock agent deals with a domain that libvirt has already. Sets `output`.
+# The stock agent deals with a domain that libvirt has already. Sets `output` and `from_cd`.
 create_domain() {
     local status pattern='connect to the hypervisor|domain .* already'
     capture within "$action_timeout" "$BASH" "$0" prepare-start || return
+    if [[ $output =~ boot-cd:([a-z-]+) ]]; then from_cd=${BASH_REMATCH[1]}; fi
     if has_shutdown_order && ! needs_stock && [[ ! -e $status_file && ! -e $definition ]]; then
-        capture within "$action_timeout" "${VIRSH[@]}" create "$shared_xml"
+        capture within "$action_timeout" "${VIRSH[@]}" create "$shared_xml" ${from_cd:+--paused}
         status=$?
         if ((status != 1)) || [[ ! $output =~ $pattern ]]; then return $status; fi
     fi
@@ -4220,7 +4270,7 @@ create_domain() {
 
 # No error is a hard one: a missing XML file may return.
 start() {
-    local sickness output complaint
+    local sickness output complaint from_cd
     if is_known_to_run; then
         enter running "the VM runs already"
         return $OCF_SUCCESS
@@ -4233,7 +4283,13 @@ start() {
     write_file "$starting" '' || fail "this host cannot start VMs: $run is full or read-only"
     create_domain
     case $? in
-        0) KVMHA_STARTING=$starting await_guest $((deadline - 2)) && complaint='' ;;
+        0)
+            if [[ $from_cd ]] && ! boot_from_cd "$from_cd"; then
+                complaint="QEMU did not take the boot order for the CD"
+            elif KVMHA_STARTING=$starting await_guest $((deadline - 2)); then
+                complaint=''
+            fi
+            ;;
         # The marker stays: libvirt may still be at it.
         "$TIMED_OUT") fail "$name did not start in $action_timeout s; see start_timeout" ;;
         *)

@@ -15,7 +15,7 @@ from kvmha.history.entry import COMMAND
 from kvmha.history.query import Query, lines
 from kvmha.history.system_recording import local_user, on_host
 from kvmha.notifications import system_history as history
-from kvmha.pacemaker.system_poweroff import OWN_PART
+from kvmha.pacemaker.poweroff_verb import OWN_PART
 
 _UNRECORDED = ("vms", "history", OWN_PART)
 

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.command import system_cluster, system_poweroff, system_vms
+from kvmha.command import system_cluster, system_history, system_poweroff, system_vms
 from kvmha.command.verbs import host_parser
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
@@ -40,6 +40,8 @@ def _perform(given: argparse.Namespace, runner: Runner, root: Path) -> list[str]
     match given.command:
         case "vms":
             lines = system_vms.listing(runner, node)
+        case "history":
+            lines = system_history.listing(root, given.vm, given.since, given.until)
         case "start-vm":
             lines = system_vms.start(runner, node, given.vm, _tell)
         case "stop-vm":
@@ -64,7 +66,9 @@ def main(argv: Sequence[str], runner: Runner, root: Path) -> int:
     try:
         if os.geteuid() != root.stat().st_uid:
             raise KvmhaError("this command needs root", hint="run it with sudo")
-        for line in _perform(given, runner, root):
+        with system_history.recorded(argv, given, root):
+            lines = _perform(given, runner, root)
+        for line in lines:
             _tell(line)
     except (KvmhaError, OSError) as error:
         sys.stderr.write(f"kvmha: {error}\n")

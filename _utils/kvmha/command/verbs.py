@@ -41,6 +41,12 @@ def _test_or_yes(parser: argparse.ArgumentParser, yes: str) -> None:
     choice.add_argument("--yes", action="store_true", help=yes)
 
 
+def _history(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("vm", metavar="VM", nargs="?", type=_one_vm, default="")
+    parser.add_argument("--since", metavar="TIME", default="7d", help="such as 12h or 2026-12-24")
+    parser.add_argument("--until", metavar="TIME", default="")
+
+
 def _start_vm(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("vm", metavar="VM", type=_one_vm)
 
@@ -69,6 +75,7 @@ def _poweroff(parser: argparse.ArgumentParser) -> None:
 
 HOST_VERBS = {
     "vms": HostVerb("list the VMs"),
+    "history": HostVerb("list failures, moves, backups and commands", _history),
     "start-vm": HostVerb("start a VM", _start_vm),
     "stop-vm": HostVerb("shut down a VM, and keep it stopped", _stop_vm),
     "start": HostVerb("start a stopped cluster; run it on all hosts together", _start),

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.names import confirms
 from kvmha.core.plan import Action as ChangeAction
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync import quorum
@@ -77,7 +78,7 @@ def refusals(
         planned(setting, snapshot)
     except KvmhaError as error:
         problems.append(str(error))
-    if not problems and confirm != name:
+    if not problems and not confirms(confirm, name):
         confirmation = f"confirm={confirm} is not" if confirm else "confirm the drill with"
         problems.append(f"{confirmation} the cluster's name (hint: confirm={name})")
     return list(dict.fromkeys(problems))

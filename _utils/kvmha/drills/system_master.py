@@ -194,7 +194,9 @@ def _unlabelled(nodes: Nodes, setting: Setting) -> list[str]:
     spec, faults = setting.spec, ("migrate", ABORT_MIGRATION)
     named = (str(step.arguments["vm"]) for step in setting.drill.steps if step.fault in faults)
     moved = {actions.vm_of(text, spec) for text in named} & spec.migrate_by_default
-    vms = tuple(vm.name for vm in spec.vms if vm.name in moved and needs_label(spec, vm))
+    vms = tuple(
+        vm.name for vm in spec.vms if vm.name in moved - spec.tpm_vms and needs_label(spec, vm)
+    )
     offers = nodes.try_each(setting.names, offer, Question(vms)) if vms else {}
     return [f"{vm}: {NO_LABEL}, or set migrate: false" for vm in sorted(restarting_vms(offers))]
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import confirmation
 from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import attendant, progress
 from kvmha.jobs import system_incidents as incidents
@@ -106,7 +107,7 @@ def run(
     elif allow and is_permitted(todo, allow):
         work = replace(work, confirm=work.confirm if confirm else "")
     if test:
-        how = f"add confirm={work.confirm}" if work.confirm else "leave out test=True"
+        how = f"add confirm={confirmation(work.confirm)}" if work.confirm else "leave out test=True"
         return todo.noted(work.proceed or f"to proceed, {how}").to_dict()
     if work.confirm and asks:
         lock.release()

@@ -16,7 +16,7 @@ from kvmha.schema import extent, kinds
 from kvmha.schema.form_yaml import merge
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import ClusterPart
-from kvmha.spec.reader import Reader, masked_problem, read_cluster, without_former
+from kvmha.spec.reader import Reader, masked_problem, normalized, read_cluster
 from kvmha.spec.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.vms.libvirt import migration_default
 
@@ -44,7 +44,7 @@ class _Reading:
 
     @cached_property
     def _resolved(self) -> ClusterSpec:
-        return migration_default.resolved(without_former(self.spec))
+        return migration_default.resolved(normalized(self.spec))
 
 
 # The latest documents, since each state of a run asks three times for the same one. The key is its

@@ -67,9 +67,11 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     led to it. Salt is told that any keyword is welcome: for an unknown one, ``salt-run`` would
     exit with 0, and salt-api would call the function without it.
     """
+    from kvmha.salt_adapter.system_commands import recorded  # noqa: PLC0415 - ADR 80
+
     signature = inspect.signature(function)
     vars(function)["__signature__"] = open_to_any(signature)
-    run = as_promised(function.__globals__)(reporting_errors(function))
+    run = recorded(function, as_promised(function.__globals__)(reporting_errors(function)))
 
     def failed(*problems: str) -> dict[str, Any]:
         return exit_status(function.__globals__["__context__"], False) | {"problems": [*problems]}
@@ -298,7 +300,7 @@ def disruptive(
             if is_test(salt["__opts__"], test):
                 return {"would": text, "confirm": name}
             refuse_unconfirmed(confirm, name, text)
-            return function(*args, **kwargs)
+            return _change(function, args, kwargs)
 
         return _with_arguments(call, signature, confirm="", test=None)
 
@@ -359,7 +361,7 @@ def _converging(function: Callable[P, R]) -> Callable[P, R]:
         is_preview = is_test(salt["__opts__"], test)
         is_agreed = given.get("expect") or "allow" in given or "confirm" in signature.parameters
         if not is_preview and is_agreed:
-            return function(*args, **kwargs)
+            return _change(function, args, kwargs)
         planned = salt[f"{function.__name__.removesuffix('apply')}plan"]
         known = inspect.signature(planned).parameters
         plan = planned(**{name: value for name, value in given.items() if name in known})
@@ -372,9 +374,17 @@ def _converging(function: Callable[P, R]) -> Callable[P, R]:
                 hint="review it with test=True, then repeat the command with "
                 f"expect={plan['digest']}",
             )
-        return function(*args, **kwargs)
+        return _change(function, args, kwargs)
 
     return _with_arguments(call, signature, test=None)
+
+
+def _change(function: Callable[..., R], args: tuple[Any, ...], kwargs: dict[str, Any]) -> R:
+    """Call a module's ``function``, and record that in the history."""
+    from kvmha.salt_adapter.system_salt_caller import recorded  # noqa: PLC0415 - ADR 80
+
+    with recorded(_globals(function), function.__name__, kwargs):
+        return function(*args, **kwargs)
 
 
 def _with_arguments(

@@ -45,11 +45,16 @@ def _with_vm_defaults(data: dict[str, Any]) -> dict[str, Any]:
     return data | {"vms": [completed(vm) for vm in data["vms"]]}
 
 
-def without_former(spec: ClusterSpec) -> ClusterSpec:
-    """Return ``spec`` with the VMs that are to go in a place of their own."""
+def normalized(spec: ClusterSpec) -> ClusterSpec:
+    """Return ``spec`` with absent VMs in ``former_vms``, and ``pinned_to`` applied to ``avoid``."""
+
+    def pinned(vm: Vm) -> Vm:
+        others = tuple(node.name for node in spec.nodes if node.name != vm.pinned_to)
+        return dataclasses.replace(vm, avoid=others)
+
     former = tuple(vm for vm in spec.vms if not vm.present)
-    present = tuple(vm for vm in spec.vms if vm.present)
-    return dataclasses.replace(spec, vms=present, former_vms=former) if former else spec
+    present = tuple(pinned(vm) if vm.pinned_to else vm for vm in spec.vms if vm.present)
+    return dataclasses.replace(spec, vms=present, former_vms=former)
 
 
 def read_part(cls: type, data: Mapping[str, Any]) -> tuple[Any, list[Problem]]:

@@ -144,6 +144,19 @@ class Vm(Removable):
         default=(),
         example=["sql1"],
     )
+    description: str = field(
+        "text",
+        "One line for people, which `kvmha.vms` shows. It does not affect the virtual machine.",
+        default="",
+        example="Orders database, ask Kim",
+    )
+    tags: tuple[str, ...] = field(
+        "name",
+        "Labels by which commands select virtual machines, as in `kvmha.backup_vm tag:prod`.",
+        many=True,
+        default=(),
+        example=["prod"],
+    )
     state: str = state(
         "`absent` shuts the virtual machine down and removes it from the cluster. Its disks are "
         "kept.",
@@ -156,8 +169,21 @@ class Vm(Removable):
         default=False,
         example=True,
     )
-    memory: int = field("size", "Memory size. Not needed with `state: absent`.", example="2GiB")
-    vcpus: int = field("integer", "Number of virtual CPUs.", default=1, minimum=1, example=2)
+    memory: int = field(
+        "size",
+        "Memory size. A number from 512 to 131072 without a unit is read as MiB, with a warning. "
+        "Not needed with `state: absent`.",
+        example="2GiB",
+        bare_mib=range(512, 131_073),  # a smaller number may mean GiB, a larger one KiB
+    )
+    vcpus: int = field(
+        "integer",
+        "Number of virtual CPUs. `cores` is another name for this key.",
+        default=1,
+        minimum=1,
+        example=2,
+        alias="cores",
+    )
     filesystem: str = field(
         "name",
         "Cluster filesystem for the virtual machine's files. Default: the first one.",

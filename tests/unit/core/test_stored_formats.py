@@ -17,6 +17,7 @@ from typing import Any
 
 import pytest
 
+from kvmha.cli.system_completion import Names
 from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
 from kvmha.core import files, records
@@ -46,6 +47,7 @@ from kvmha.observing.views import system_fencing_history as ledger
 from kvmha.operations.cluster_wide import system_master as cluster_wide
 from kvmha.operations.node_removal.system_master import retired_ids
 from kvmha.operations.shutdown.system_master import ABSENT, Absent
+from kvmha.operations.vm_clone import system_node as clones
 from kvmha.operations.vm_deletion import system_master as deletion
 from kvmha.operations.vm_import import system_node as imports
 from kvmha.pillar.loader import load
@@ -65,6 +67,7 @@ from kvmha.vms.domain import merge, system_offers
 from kvmha.vms.format_image import Image
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.tasks import system as tasks
+from kvmha.vms.usage import system as usage
 from tests.conftest import ROOT
 
 STORED = ROOT / "tests/cases/stored"
@@ -126,6 +129,7 @@ FORMATS = {
     "deleted_vms.json": of_master("deleted_vms.json", lambda s: deletion._deleted(s.job)),
     "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Excused)),
     ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
+    "names.json": of_master("names.json", lambda s: s.cached("names.json", Names)),
     "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
     "deployed.json": of_master(
         "deployed.json", lambda s: s.cached(drift._DEPLOYED, drift._Deployed)
@@ -187,6 +191,10 @@ FORMATS = {
     ".backups.json": of_vm(".backups.json", lambda s: vm_backups.history(s.spec, s.vm)),
     ".changes.json": of_vm(".changes.json", lambda s: system_changes.read(s.folder)),
     ".restore.json": of_vm(".restore.json", lambda s: read_record(s.folder)),
+    ".clone.json": of_vm(".clone.json", lambda s: clones.read_record(s.folder)),
+    "usage.json": Format(
+        "/run/kvmha/usage.json", "usage.json", lambda s: usage.read_record(s.root / "usage.json")
+    ),
     "import.json": of_vm("import.json", lambda s: imports._read(s.folder)),
     "manifest.json": Format(
         "manifest.json",

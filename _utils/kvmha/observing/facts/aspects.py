@@ -18,6 +18,7 @@ from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Paths, Unreachable
 from kvmha.vm_backup.format_records import History
 from kvmha.vms.snapshots.format_catalogue import Usage
+from kvmha.vms.usage.readings import VmUsage
 
 T = TypeVar("T")
 NOT_ASKED = Unknown("it was not asked for")
@@ -80,11 +81,15 @@ class Crm:
 
 @dataclass(frozen=True)
 class Hypervisor:
-    """The state of each of libvirt's ``domains``; ``cpu_times`` of those without a heartbeat."""
+    """The state of each of libvirt's ``domains``; ``cpu_times`` of those without a heartbeat.
+
+    On request, ``usage`` takes the place of ``cpu_times``.
+    """
 
     domains: Mapping[str, str] = field(default_factory=dict)
     io_paused: tuple[str, ...] = ()
     cpu_times: Mapping[str, int] = field(default_factory=dict)
+    usage: Mapping[str, VmUsage] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kvmha.history.entry import Entry
+from kvmha.vms.usage.readings import VmUsage
 
 EVENTS = 20  # on the page
 
@@ -29,3 +30,4 @@ class Figures:
     cpus: int
     space: Mapping[str, Space] = field(default_factory=dict)
     history: tuple[Entry, ...] = ()
+    usage: Mapping[str, VmUsage] = field(default_factory=dict)

@@ -21,6 +21,7 @@ from kvmha.storage import system_answers as answers
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.tasks.system_child import in_child
+from kvmha.vms.usage import system as usage
 
 _MONTH = 31 * 86_400
 
@@ -42,11 +43,13 @@ def figures(here: NodeContext) -> Figures:
         with suppress(KvmhaError):
             found.append(in_child(lambda _: _of_folder(directory), directory, seconds))
     found += at_once(readers, seconds)[0].values()
+    measured, _ = at_once({"usage": partial(usage.of_host, here.runner, here.uri)}, seconds)
     return Figures(
         host.memory(),
         os.cpu_count() or 0,
         {name: space for spaces in found for name, space in spaces.items()},
         _last_events(),
+        usage=measured.get("usage", {}),
     )
 
 

@@ -89,6 +89,8 @@ def _row(snapshot: Snapshot, vm: Vm, found: Details) -> dict[str, Any]:
         "last_backup": (history.backups.good.time or None) if history else None,
         "usage": _usage(snapshot, vm.name),
         "unknown": reasons,
+        "tags": list(vm.tags),
+        "description": vm.description,
     }
 
 
@@ -148,8 +150,15 @@ def text(answer: Mapping[str, Any]) -> str:
         for reason in vm["unknown"]:
             reasons.setdefault(reason, []).append(name)
     notes = [f"{printable.some(names, 5)}: {reason}" for reason, names in reasons.items()]
-    return (
-        "\n".join([*table([_COLUMNS + _USAGE, *rows]), *notes])
-        if rows
-        else "The pillar has no VMs."
-    )
+    lines = table(_with_labels([_COLUMNS + _USAGE, *rows], [*answer["vms"].values()]))
+    return "\n".join([*lines, *notes]) if rows else "The pillar has no VMs."
+
+
+def _with_labels(
+    rows: Sequence[Sequence[str]], vms: Sequence[Mapping[str, Any]]
+) -> list[Sequence[str]]:
+    """Add the columns for tags and descriptions, each only if a VM has some."""
+    tags = ["tags", *(",".join(vm["tags"]) for vm in vms)]
+    texts = ["description", *(printable.short(vm["description"], 60) for vm in vms)]
+    used = [column for column in (tags, texts) if any(column[1:])]
+    return [[*row, *(it or "-" for it in more)] for row, *more in zip(rows, *used, strict=True)]

@@ -17,7 +17,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_tasks import system_node
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.tasks.record import RUNNING, Record
+from kvmha.vms.tasks.record import CLONE, INTERRUPTED, RUNNING, Record
 
 _COLUMNS = ("VM", "task", "node", "user", "began", "state", "")
 _ANY = Focus(any_node=True)
@@ -50,12 +50,17 @@ def text(answer: Mapping[str, Any]) -> str:
 
 def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
     """End the tasks and the migrations of ``vms``; see ``salt-run kvmha.cancel``."""
+    from kvmha.operations.vm_clone.system_master import abandon  # noqa: PLC0415 - ADR 80
+
     if not vms:
         vms_named(master.cluster(None)[1], vms)
     job = Job.begin(master, "a cancellation", test=True, needs=[Aspect.STORAGE], focus=_ANY)
     found, notes = _find(job, vms)
     running, plans = [it for it in found if it.task.state == RUNNING], []
-    busy = {it.task.vm for it in running if not job.snapshot.transition(f"vm-{it.task.vm}")}
+    killed = [it for it in found if (it.task.kind, it.task.state) == (CLONE, INTERRUPTED)]
+    busy = {
+        it.task.vm for it in running + killed if not job.snapshot.transition(f"vm-{it.task.vm}")
+    }
     if others := tuple(vm for vm in vms if vm not in busy):
         plans.append(job.ask(job.leader(), vm_move.plan_cancel if test else vm_move.cancel, others))
     for reader, mount, task in running:
@@ -66,6 +71,7 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
             note = printable.line(job.ask(reader, system_node.cancel, mount, task))
         change = Change(Action.RUN, f"vm:{task.vm}", None, f"cancel {what}")
         plans.append(Plan((change,), notes=(note,) if note else ()))
+    plans += [abandon(job, it.task.vm, test=test) for it in killed]
     return Plan.joined(plans).noted(*notes).to_dict()
 
 

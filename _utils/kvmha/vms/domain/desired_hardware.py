@@ -10,6 +10,7 @@ from kvmha.core.xml_text import select
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import hardware as domain_hardware
+from kvmha.vms.domain import tpm_migration
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.hardware import I440FX, Q35, Hardware, Offers
 from kvmha.vms.domain.merge import owned
@@ -65,7 +66,8 @@ def choose(
     panic = was.panic if was else _PANIC if stored is None else ""
     version = was.version if was else "2" if stored is None and system == WINDOWS else ""
     cdrom = was.cdrom if was else "yes" if stored is None else ""
-    return Hardware(system, hypervisor, cpu, machine, panic, version, cdrom)
+    tpm = was.tpm if was else tpm_migration.choose(spec, vm, offers) if stored is None else ""
+    return Hardware(system, hypervisor, cpu, machine, panic, version, cdrom, tpm)
 
 
 def _machine(spec: ClusterSpec, plain: Element, stored: Element | None) -> str:

@@ -44,7 +44,7 @@ class Hardware:
 
     ``panic`` is the model of its panic device; VMs from before that default have none. With
     ``version`` 2, Windows has a generation ID and a single CPU socket. With ``cdrom``, it has a CD
-    drive.
+    drive. ``tpm`` is ``migrates`` if all hosts could hand over its TPM.
     """
 
     os: str
@@ -54,6 +54,15 @@ class Hardware:
     panic: str = ""
     version: str = ""
     cdrom: str = ""
+    tpm: str = ""
+
+
+@dataclass(frozen=True)
+class Swtpm:
+    """A host's swtpm. ``obstacle`` is why it cannot hand over a TPM's shared state."""
+
+    user_id: int | None
+    obstacle: str
 
 
 @dataclass(frozen=True)
@@ -63,6 +72,7 @@ class Offer:
     machines: Sequence[str]
     cpus: Mapping[str, Sequence[str]]
     labels: Mapping[str, str] = field(default_factory=dict)
+    swtpm: Swtpm | None = None
 
 
 # The offer of each host that may run a VM; None for a host that has recorded none.

@@ -35,6 +35,7 @@ from kvmha.vms.domain import live as domain_live
 from kvmha.vms.domain import system_guard as guard
 from kvmha.vms.domain.identity import identified
 from kvmha.vms.domain.system_contents import Minion, fill_disks, seed_texts
+from kvmha.vms.domain.tpm_migration import advice as tpm_advice
 from kvmha.vms.format_image import Image
 from kvmha.vms.install import system_by_hand as by_hand
 from kvmha.vms.install.desired import task_changes
@@ -330,4 +331,6 @@ def _write_vm(
         files.write(
             desired_monitor.path(cluster, vm), desired_monitor.script(cluster, vm), mode=0o755
         )
-    return desired_hardware.guessed(cluster, vm, domain_format.parse(text), offers) + advice
+    root = domain_format.parse(text)
+    restarts = tpm_advice(cluster, vm, root, offers) if stored is None else []
+    return desired_hardware.guessed(cluster, vm, root, offers) + advice + restarts

@@ -41,6 +41,7 @@ _FIND = {
 _DEFINE = {"domain": "defineXML", "network": "networkDefineXML", "pool": "storagePoolDefineXML"}
 # Flags of include/libvirt: STATS_STATE | STATS_CPU_TOTAL; STATS_NOWAIT; AFFECT_LIVE; XML_INACTIVE
 _STATE_AND_CPU = 1 | 2
+_STATE_AND_TRAFFIC = 1 | 16  # STATS_INTERFACE
 _NO_WAIT = 1 << 29
 _LIVE = 1
 _INACTIVE = {"domain": 2, "network": 1, "pool": 1}
@@ -57,11 +58,14 @@ class Domain:
     """One domain of this host: its state in virsh's word, and its processor time in ns.
 
     ``cpu_time`` is 0 where the hypervisor does not tell, as for a domain that is off.
+    ``received`` and ``sent`` are the bytes of all its network cards, if libvirt has told any.
     """
 
     name: str
     state: str
     cpu_time: int = 0
+    received: int | None = None
+    sent: int | None = None
 
     @property
     def active(self) -> bool:
@@ -78,14 +82,23 @@ class Standing:
 
 
 def domains_of(stats: Mapping[str, Mapping[str, int]]) -> dict[str, Domain]:
-    """Return the domains of libvirt's statistics, ``state.state`` and ``cpu.time`` of each."""
+    """Return the domains of libvirt's statistics."""
     return {
         name: Domain(
-            name, STATES.get(numbers.get("state.state", 0), "no state"), numbers.get("cpu.time", 0)
+            name,
+            STATES.get(numbers.get("state.state", 0), "no state"),
+            numbers.get("cpu.time", 0),
+            _traffic(numbers, "rx"),
+            _traffic(numbers, "tx"),
         )
         for name, numbers in stats.items()
         if not name.startswith(PROOF)
     }
+
+
+def _traffic(numbers: Mapping[str, int], direction: str) -> int | None:
+    counts = [count for key, count in numbers.items() if key.endswith(f".{direction}.bytes")]
+    return sum(counts) if counts or numbers.get("net.count") == 0 else None
 
 
 class Libvirt:
@@ -105,17 +118,20 @@ class Libvirt:
 
     # -- looking ---------------------------------------------------------------------------------
 
-    def domains(self) -> dict[str, Domain]:
+    def domains(self, *, traffic: bool = False) -> dict[str, Domain]:
         """Return every domain but proofs by name, with one call or program; safe at any time.
 
         It does not wait for a domain that libvirt is busy with, such as one that starts.
+        ``traffic`` takes the place of the CPU time, for which libvirt waits if a QEMU hangs.
         """
+        groups = _STATE_AND_TRAFFIC if traffic else _STATE_AND_CPU
+        option = "--interface" if traffic else "--cpu-total"
 
         def ask(connection: Any) -> dict[str, dict[str, int]]:
-            stats = connection.getAllDomainStats(_STATE_AND_CPU, _NO_WAIT)
+            stats = connection.getAllDomainStats(groups, _NO_WAIT)
             return {domain.name(): numbers for domain, numbers in stats}
 
-        command = ("domstats", "--state", "--cpu-total", "--nowait", "--raw")
+        command = ("domstats", "--state", option, "--nowait", "--raw")
         return domains_of(self._ask(command, ask, format_virsh.domstats))
 
     def is_active(self, name: str) -> bool:

@@ -10,8 +10,8 @@ from kvmha.history.caller import started_by
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE, ADOPTION = "merge", "disk move", "adoption"
-INSTALLATION = "installation"
-KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION, INSTALLATION)
+INSTALLATION, CLONE = "installation", "clone"
+KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION, INSTALLATION, CLONE)
 GIVING_WAY = (BACKUP, PROOF)  # the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
@@ -52,6 +52,7 @@ class Record:
             f"confirm={self.vm}",
             DISK_MOVE: f"to finish it: {DEPLOY}",
             INSTALLATION: f"to finish it: {DEPLOY}",
+            CLONE: f"repeat its command, or give it up: salt-run kvmha.cancel {self.vm}",
         }
         return steps.get(self.kind, "to finish it, repeat its command")
 

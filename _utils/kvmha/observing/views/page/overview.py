@@ -84,6 +84,12 @@ class Overview:
             stores.setdefault(directory, ("VM backups", nodes))
         return _worst_first(self._store(name, *rest) for name, rest in stores.items())
 
+    def usage(self) -> list[Row]:
+        """Return name, host and usage of the running VMs, those with the busiest CPUs first."""
+        found = [(vm, host, it) for host, at in self.figures.items() for vm, it in at.usage.items()]
+        found.sort(key=lambda row: (-(row[2].rates.cpu or 0), row[0]))
+        return [tuple(map(Cell, (vm, host, *it.cells()))) for vm, host, it in found]
+
     def vms(self) -> list[Row]:
         """Return name, state, host, memory, last backup and last proof."""
         memory = {vm.name: rounded_size(vm.memory) for vm in self.spec.vms}
