@@ -35,6 +35,7 @@ from kvmha.vms.libvirt import system_selinux as selinux
 from kvmha.vms.libvirt.system import Host, apply_host, observe_host
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_running_disks import any_runs
+from kvmha.vms.usage import system as usage
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -270,7 +271,9 @@ def status() -> dict[str, Any]:
     """
     domains = Libvirt(Runner()).domains()
     return {
-        "running": {name: domain.cpu_time for name, domain in domains.items() if domain.active},
+        "running": {
+            name: usage.cpu_time(name) for name, domain in domains.items() if domain.active
+        },
         "domains": {name: domain.state for name, domain in domains.items()},
     }
 
@@ -314,8 +317,7 @@ def heartbeat(spec: dict[str, Any] | None = None, vm: str = "") -> dict[str, Any
     if vm_spec.heartbeat == "serial":
         size, last_line = domain_system.serial_output(cluster, vm_spec)
         return {"kind": "serial", "value": size, "said": last_line}
-    state = Libvirt(Runner()).domains().get(vm_spec.name)
-    return {"kind": "cpu", "value": state.cpu_time if state else 0}
+    return {"kind": "cpu", "value": usage.cpu_time(vm_spec.name)}
 
 
 def _minion(fetch: Callable[[str], str] = str) -> Minion:

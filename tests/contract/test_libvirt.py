@@ -113,7 +113,6 @@ def test_the_guest_runs_under_a_real_libvirtd_and_stops_when_told(spec, libvirt)
     eventually(lambda: is_below(disk, 2), timeout=120, interval=0.2)
     running = libvirt.domains()["web1"]
     assert (running.state, running.active) == ("running", True)
-    assert running.cpu_time > 0
     log = Path(build.serial_log(spec, vm)).read_text().splitlines()
     assert log[0].startswith("boot kvmha 0000000000")
 

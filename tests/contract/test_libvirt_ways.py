@@ -172,7 +172,7 @@ def test_a_busy_domain_hides_no_domain(libvirt, uri):
     libvirt.destroy(name)
     assert errors == {}
     assert seen["domains"][name].state == "running"
-    assert seen["domains"][name].cpu_time > 0
+    assert seen["domains"][name].active
 
 
 def test_a_running_domain_is_changed_and_its_definition_is_not(libvirt, tmp_path):

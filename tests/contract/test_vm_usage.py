@@ -67,6 +67,7 @@ def test_a_qemu_that_hangs_delays_nothing(uri, backend):
     os.kill(qemu, signal.SIGSTOP)
     try:
         found = usage.measure(Libvirt(Runner(), uri, backend).domains(traffic=True).values())
+        assert Libvirt(Runner(), uri, backend).is_active("web1") and usage.cpu_time("web1") > 0
     finally:
         os.kill(qemu, signal.SIGCONT)
     totals = found["web1"].totals

@@ -70,17 +70,15 @@ def test_autostart_of_our_vms_ends_and_that_of_others_is_only_told(spec):
     ]
 
 
-def test_domains_are_read_with_state_and_processor_time():
+def test_domains_are_read_with_their_state():
     stats = domstats(
-        "Domain: 'web1'\n  state.state=1\n  state.reason=1\n  cpu.time=500000000\n\n"
+        "Domain: 'web1'\n  state.state=1\n  state.reason=1\n\n"
         "Domain: 'it's'\n  state.state=5\n  state.reason=2\n\n"
     )
     domains = domains_of(stats)
-    assert {
-        name: (domain.state, domain.cpu_time, domain.active) for name, domain in domains.items()
-    } == {
-        "web1": ("running", 500_000_000, True),
-        "it's": ("shut off", 0, False),
+    assert {name: (domain.state, domain.active) for name, domain in domains.items()} == {
+        "web1": ("running", True),
+        "it's": ("shut off", False),
     }
     assert domstats("") == {}
 

@@ -28,7 +28,7 @@ from kvmha.salt_adapter.modules import at_work
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_paused import by_io_error
-from kvmha.vms.usage.system import measure
+from kvmha.vms.usage.system import cpu_time, measure
 
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 
@@ -83,7 +83,7 @@ def hypervisor(look: Look) -> Hypervisor:
     return Hypervisor(
         {it.name: it.state for it in domains},
         by_io_error() if any(it.state == "paused" for it in domains) else (),
-        {it.name: it.cpu_time for it in domains if it.active and it.name in unheard},
+        {it.name: cpu_time(it.name) for it in domains if it.active and it.name in unheard},
         measure(domains) if look.usage else {},
     )
 

@@ -39,8 +39,8 @@ _FIND = {
     "pool": "storagePoolLookupByName",
 }
 _DEFINE = {"domain": "defineXML", "network": "networkDefineXML", "pool": "storagePoolDefineXML"}
-# Flags of include/libvirt: STATS_STATE | STATS_CPU_TOTAL; STATS_NOWAIT; AFFECT_LIVE; XML_INACTIVE
-_STATE_AND_CPU = 1 | 2
+# Flags of include/libvirt: STATS_STATE; STATS_NOWAIT; AFFECT_LIVE; XML_INACTIVE
+_STATE = 1
 _STATE_AND_TRAFFIC = 1 | 16  # STATS_INTERFACE
 _NO_WAIT = 1 << 29
 _LIVE = 1
@@ -55,15 +55,13 @@ T = TypeVar("T")
 
 @dataclass(frozen=True)
 class Domain:
-    """One domain of this host: its state in virsh's word, and its processor time in ns.
+    """One domain of this host, with its state in virsh's word.
 
-    ``cpu_time`` is 0 where the hypervisor does not tell, as for a domain that is off.
     ``received`` and ``sent`` are the bytes of all its network cards, if libvirt has told any.
     """
 
     name: str
     state: str
-    cpu_time: int = 0
     received: int | None = None
     sent: int | None = None
 
@@ -87,7 +85,6 @@ def domains_of(stats: Mapping[str, Mapping[str, int]]) -> dict[str, Domain]:
         name: Domain(
             name,
             STATES.get(numbers.get("state.state", 0), "no state"),
-            numbers.get("cpu.time", 0),
             _traffic(numbers, "rx"),
             _traffic(numbers, "tx"),
         )
@@ -122,16 +119,16 @@ class Libvirt:
         """Return every domain but proofs by name, with one call or program; safe at any time.
 
         It does not wait for a domain that libvirt is busy with, such as one that starts.
-        ``traffic`` takes the place of the CPU time, for which libvirt waits if a QEMU hangs.
+        Nor does it ask for CPU times, for which libvirt waits as long as any QEMU hangs.
         """
-        groups = _STATE_AND_TRAFFIC if traffic else _STATE_AND_CPU
-        option = "--interface" if traffic else "--cpu-total"
+        groups = _STATE_AND_TRAFFIC if traffic else _STATE
+        options = ["--interface"] if traffic else []
 
         def ask(connection: Any) -> dict[str, dict[str, int]]:
             stats = connection.getAllDomainStats(groups, _NO_WAIT)
             return {domain.name(): numbers for domain, numbers in stats}
 
-        command = ("domstats", "--state", option, "--nowait", "--raw")
+        command = ("domstats", "--state", *options, "--nowait", "--raw")
         return domains_of(self._ask(command, ask, format_virsh.domstats))
 
     def is_active(self, name: str) -> bool:

@@ -21,6 +21,7 @@ from kvmha.vms.usage.readings import Counters, Reading, Readings, VmUsage
 
 RECORD = Path("/run/kvmha/usage.json")
 _USER, _SYSTEM, _START = 11, 12, 19  # among the fields of /proc/PID/stat that follow the name
+_HERTZ = os.sysconf("SC_CLK_TCK")
 
 
 def of_host(runner: Runner, uri: str = SYSTEM) -> dict[str, VmUsage]:
@@ -43,22 +44,34 @@ def measure(domains: Iterable[Domain]) -> dict[str, VmUsage]:
     return found
 
 
+def cpu_time(vm: str) -> int:
+    """Return the CPU time of ``vm`` in nanoseconds, or 0 if it does not run here."""
+    with suppress(OSError):
+        if process := process_of(vm):
+            return round(_times(process)[1] * 1e9)
+    return 0
+
+
 def read_record(path: Path) -> dict[str, Readings]:
     """Return the earlier readings by VM."""
     return records.parse_cache(dict[str, Readings], files.read(path), path) or {}
 
 
 def _measure(domain: Domain, process: Path, earlier: Readings | None) -> tuple[VmUsage, Readings]:
-    stat = (process / "stat").read_bytes().rpartition(b")")[2].split()
-    started, hertz = int(stat[_START]), os.sysconf("SC_CLK_TCK")
-    seconds = time.clock_gettime(time.CLOCK_BOOTTIME) - started / hertz
-    cpu = (int(stat[_USER]) + int(stat[_SYSTEM])) / hertz  # the first includes the guest's time
+    started, cpu = _times(process)
+    seconds = time.clock_gettime(time.CLOCK_BOOTTIME) - started / _HERTZ
     totals = Counters(cpu, *_disk(process), domain.received, domain.sent)
     now = Reading(round(seconds, 2), totals)
     kept = (earlier if earlier and earlier.started == started else Readings(started)).after(now)
     period = round(now.seconds - kept.base.seconds, 2)
     start_time, rates = round(time.time() - seconds), now.rates_since(kept.base)
     return VmUsage(start_time, now.seconds, _memory(process), totals, rates, period), kept
+
+
+def _times(process: Path) -> tuple[int, float]:
+    """Return the tick of its start, and its seconds of CPU time, which include the guest's."""
+    stat = (process / "stat").read_bytes().rpartition(b")")[2].split()
+    return int(stat[_START]), (int(stat[_USER]) + int(stat[_SYSTEM])) / _HERTZ
 
 
 def _disk(process: Path) -> tuple[int | None, int | None]:
