@@ -244,7 +244,7 @@ def test_salt_modules_start_no_programs_themselves():
 
 
 def test_nothing_uses_what_salt_gave_up_or_a_shell():
-    problems = []
+    problems, completion = [], "_utils/kvmha/cli/system_completion.py"
     for path in python_files("_utils", *SALT_FOLDERS):
         for node in nodes(path):
             match node:
@@ -252,7 +252,8 @@ def test_nothing_uses_what_salt_gave_up_or_a_shell():
                     problems.append(f"{short(path)}:{node.lineno}: __utils__")
                 case ast.Constant(value=str(text)) if text.startswith("cmd.run"):
                     problems.append(f"{short(path)}:{node.lineno}: {text}")
-                case ast.keyword(arg="shell"):
+                # There, it names the language of a completion script.
+                case ast.keyword(arg="shell") if short(path) != completion:
                     problems.append(f"{short(path)}:{node.lineno}: a shell")
     assert not problems, listed(problems)
 

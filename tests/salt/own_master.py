@@ -36,7 +36,8 @@ class Host:
     """A folder with the configuration of Salt's ``role``, and the daemon that runs on it."""
 
     def __init__(self, root: Path, role: str, **settings: Any) -> None:
-        self.root, self.role, self._daemon = root, role, None
+        self.root, self.role = root, role
+        self._daemon: Any = None
         self.settings = {
             "root_dir": str(root),
             "pki_dir": f"/etc/salt/pki/{role}",
