@@ -15,6 +15,7 @@ from kvmha.core.wait import eventually
 from kvmha.host import system as host
 from kvmha.operations.vm_cdrom import system_node as command
 from kvmha.operations.vm_snapshot import system_node as snapshot
+from kvmha.operations.vm_tasks.system_node import end_installer
 from kvmha.pillar import load
 from kvmha.resources.agents.system import install
 from kvmha.storage import system_answers
@@ -264,3 +265,29 @@ def test_an_unattended_installation_is_a_task_that_can_be_deferred_and_cancelled
     assert tasks.latest(str(one.folder), "installation").state == "done"
     one.start()
     one.until_said("boot kvmha")
+
+
+def test_an_interrupted_installer_runs_on_no_second_host_and_can_be_cancelled(one, monkeypatch):
+    def kill(_line):
+        raise KeyboardInterrupt
+
+    usb = {"type": "usb", "source": {"address": {"bus": 99, "device": 99}}}  # of ha-host2
+    one.vm |= {"pinned_to": "ha-host2", "domain": {"devices": {"hostdevs": [usb]}}}
+    one.vm["install"] = {"iso": f"{one.isos}/a.iso", "answers": "all"}
+    first, second = (replace(MINION, name=it.minion_id) for it in one.here.cluster.nodes[:2])
+    with pytest.raises(KeyboardInterrupt):
+        one.deploy(replace(first, on_progress=kill))
+    assert "<hostdev" not in one.libvirt.xml("web1")
+
+    del one.vm["domain"]
+    lost = {"online": False, "pending": False, "unclean": True}
+    status = {"quorate": True, "nodes": {"ha-host1": lost}}
+    monkeypatch.setattr(installation.pacemaker, "status", lambda _: status)
+    with pytest.raises(Refused, match="may still run on ha-host1"):
+        one.deploy(replace(second, on_progress=pytest.fail))
+    lost["unclean"] = False
+    installation.refuse_second(Runner(), str(one.folder), "ha-host2")
+
+    end_installer(one.here, str(one.folder.parent), "web1")
+    assert not one.libvirt.domains()
+    assert tasks.latest(str(one.folder), "installation").state == "cancelled"

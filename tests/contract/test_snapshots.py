@@ -207,7 +207,9 @@ def test_a_revert_brings_back_disks_xml_and_tpm_and_leaves_no_bitmap(site):
     site.start()
     write(site, 7)
     assert "snapshot[later]" in node.plan_revert(site.here, "web1", "off").text()
+    (request := site.home / ".boot-cd").touch()
     node.revert(site.here, "web1", "off")
+    assert not request.exists()
     assert written(site) == {1, 2, 3, 4, 5, 6} and tpm.read_text() == "then"
     assert site.guest.root().findtext("vcpu") == "1" and not site.catalogue().find("later")
     chain = layers.chain(Runner(), overlays.file_of(site.disks()[1]))

@@ -113,6 +113,7 @@ def test_in_place_all_comes_back_without_bitmaps_and_with_a_new_generation(site)
     assert site.restore("web1") == {}
     assert data_of(site, "web1") == {2}
     assert "bitmap" not in run("qemu-img", "info", str(folder / "data.qcow2"))
+    (folder / ".boot-cd").touch()  # would boot an installer ahead of the restored disk
     site.restore("web1", backup=FULL)
     assert data_of(site, "web1") == {1}
     assert tree(folder).keys() == {*before, ".restore.json"}

@@ -43,6 +43,7 @@ def test_a_vm_is_installed_by_hand_while_an_unattended_installer_runs(story):
     by_hand["interfaces"] = [{"bridge": "cd0"}]
     by_hand["monitor"] = {"guest_agent": True, "timeout": "5s"}  # which it never passes
     unattended = {"name": "auto1", "install": {"iso": f"{ISOS}/a.iso", "answers": "none"}}
+    unattended["cdrom"] = f"{ISOS}/a.iso"
     with edited(story) as pillar:
         pillar["vms"] += [BLANK | by_hand, BLANK | unattended | {"migrate": False}]
 
@@ -58,6 +59,11 @@ def test_a_vm_is_installed_by_hand_while_an_unattended_installer_runs(story):
         until_said(story, "hand1", "boot kvmha", 2)
 
         until_said(story, "auto1", "installer")
+        with edited(story) as pillar:
+            vms = {vm["name"]: vm for vm in pillar["vms"]}
+            vms["hand1"]["interfaces"] = [{"bridge": "cd1"}]
+        run(story, "deploy")
+        assert process.poll() is None, log(story)
         on_host(story, "auto1", "virsh send-key auto1 KEY_ENTER")
         story.until(lambda: process.poll() is not None)
         assert process.returncode == 0, log(story)
@@ -71,11 +77,6 @@ def test_cd_and_network_outlast_a_deployment_a_migration_and_a_failover(story):
         devices = on_host(story, "hand1", "virsh domblklist hand1; virsh domiflist hand1")
         return "b.iso" in devices and "cd1" in devices
 
-    with edited(story) as pillar:
-        vms = {vm["name"]: vm for vm in pillar["vms"]}
-        vms["hand1"]["interfaces"] = [{"bridge": "cd1"}]
-        vms["auto1"]["cdrom"] = f"{ISOS}/a.iso"
-    run(story, "deploy")
     assert has_both() and "a.iso" in on_host(story, "auto1", "virsh domblklist auto1")
 
     first = story.host_of("hand1")

@@ -17,7 +17,9 @@ from kvmha.vms.cdrom import system_boot
 from kvmha.vms.domain.desired import complete
 from kvmha.vms.install.desired import task_changes
 from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.vms.tasks.record import INSTALLATION, INTERRUPTED, Record
 from tests.simulated import real_modules
+from tests.simulated.simulated_clones import NodeWithClones
 from tests.simulated.simulated_vms import NodeWithVms
 
 DISK, XML = "/srv/vmstore/app1/disk0.raw", "/srv/vmstore/app1/app1.xml"
@@ -34,6 +36,8 @@ def failures(monkeypatch):
     def plan(node, vm, **_):
         if vm != "app1" or XML in node.cluster.files:
             return usual(node, vm)
+        if any(vm in host.tasks for host in node.cluster.hosts.values()):
+            return Plan().to_dict()
         due = [] if DISK in node.cluster.files else [f"file:{DISK}"]
         if vm not in node.pillar.get(PLANNED, {}).get("deferred", ()):
             due += sorted(task_changes(node.spec.vms[-1]))
@@ -43,6 +47,8 @@ def failures(monkeypatch):
         def apply(*_):
             if errors:
                 raise errors.pop()
+            node.cluster.log.append(f"installed on {node.host.name}")
+            node.host.domains.discard(vm)
             done = plan(node, vm)
             node.cluster.files.append(XML)
             return done
@@ -71,6 +77,41 @@ def test_an_installation_comes_last_without_the_lock_and_is_repeated(site_with, 
     outcome = site.type("deploy")
     assert outcome.status == 0, outcome.problems
     assert any("app1" in host.domains for host in site.cluster.hosts.values())
+
+
+def test_a_running_installer_holds_up_no_deployment_and_is_resumed_on_its_host(site_with, failures):
+    site = site_with({})
+    site.document = site.document | {"vms": [*site.document["vms"], APP]}
+    host = site.cluster.hosts["ha-host2"]
+    site.cluster.files.append(DISK)
+    host.domains.add("app1")
+    host.tasks["app1"] = "an installation on ha-host2"
+    site.document["vms"][0] = site.document["vms"][0] | {"priority": 7}
+    outcome = site.type("deploy")
+    assert outcome.status == 0 and XML not in site.cluster.files, outcome.problems
+    host.tasks.clear()
+    outcome = site.type("deploy")
+    assert outcome.status == 0 and "installed on ha-host2" in site.cluster.log, outcome.problems
+
+
+def test_a_pinned_vm_is_installed_on_its_host(site_with, failures):
+    site, pinned = site_with({}), APP | {"pinned_to": "ha-host2"}
+    site.document = site.document | {"vms": [*site.document["vms"], pinned]}
+    outcome = site.type("deploy")
+    assert outcome.status == 0 and "installed on ha-host2" in site.cluster.log, outcome.problems
+
+
+def test_cancel_ends_an_interrupted_installer_on_its_host(site_with, monkeypatch):
+    site, killed = site_with({}), Record("app1", INSTALLATION, "ha-host2", 0.0, state=INTERRUPTED)
+    (domains := site.cluster.hosts["ha-host2"].domains).add("app1")
+    calls = {
+        "listed": lambda _, mount: (killed,) if DISK.startswith(f"{mount}/") else (),
+        "end_installer": lambda node, vm, **_: node.host.domains.remove(vm),
+    }
+    for name, call in calls.items():
+        monkeypatch.setattr(NodeWithClones, f"vm_tasks__{name}", call, raising=False)
+    assert site.type("cancel app1 test=True").answer["changes"] and "app1" in domains
+    assert site.type("cancel app1").status == 0 and "app1" not in domains
 
 
 def test_a_boot_from_the_cd_needs_a_confirmation_only_for_a_running_vm(site_with, monkeypatch):

@@ -41,11 +41,10 @@ def left(master: Master) -> tuple[list[str], list[str]]:
         decided.due.idle.pop(VALIDATED, None)
     is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
     parts = cluster_plan.parts(listed, seen.answers)
-    leader = cluster_plan.chosen(seen.answers) or names[0]
     remaining = cluster_plan.joined(parts.values(), Allowance()).lines
     lines = [
         line.text(names)
-        for line in copies.set_aside(master, installations.set_aside(master, remaining, leader))
+        for line in copies.set_aside(master, installations.set_aside(master, remaining, snapshot))
         # A timer's run may fail at any time; the status reports that.
         if not line.change.address.endswith(RESET)
     ]

@@ -52,6 +52,10 @@ def as_state(master: Master) -> dict[str, Any]:
     done: dict[str, Plan] = {}
     allow = decided.limit or allowance(master.pillar)
     for task, title, vm, node in tasks:
+        if not node:
+            hint = f"bring one back, then run {DEPLOY}"
+            errors.append(f"cannot install {vm}: none of its hosts is in service (hint: {hint})")
+            continue
         master.progress(f"{title} {vm}; other jobs can run meanwhile")
         try:
             made = job.task(node, task, vm, allow.to_dict())

@@ -14,6 +14,7 @@ from kvmha.deployment.cluster_plan import Line
 from kvmha.deployment.system_desired_cib import of_one_vm
 from kvmha.jobs import system_vm_power as power
 from kvmha.observing.facts.failover_result import vm_to_prove
+from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.resources import system as resources
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -21,32 +22,49 @@ from kvmha.vms.install.desired import task_changes
 from kvmha.vms.schema import Vm
 
 
-def deferred(master: Master, cluster: ClusterSpec) -> list[Vm]:
-    """Return the new VMs of the plan that are installed last.
+def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Vm]:
+    """Return the new VMs that are installed last, or by another run.
 
     A new cluster cannot do without its tiers, or the VM of its failover test.
     """
-    planned = {it.address for _, _, plan in master.run.deployment.expected for it in plan.changes}
+    planned, busy = _planned(master), snapshot.installing
     proven = vm_to_prove(cluster) if cluster.validate.failover else ""
+
+    def comes_last(vm: Vm) -> bool:
+        runs_elsewhere = {*snapshot.hosts(vm.name)} - {master.run.deployment.leader}
+        return bool(master.run.in_use or runs_elsewhere or not (vm.tier or vm.name == proven))
+
     return [
         vm
         for vm in cluster.vms
-        if task_changes(vm) <= planned and (master.run.in_use or not (vm.tier or vm.name == proven))
+        if vm.name in busy or (task_changes(vm) <= planned and comes_last(vm))
     ]
 
 
-def set_aside(master: Master, lines: Iterable[Line], leader: str) -> list[Line]:
-    """Keep the installations among ``lines`` for the last step on ``leader``; return the rest."""
-    decided, others = master.run.deployment, []
-    names = {address: vm.name for vm in decided.deferred for address in task_changes(vm)}
+def set_aside(master: Master, lines: Iterable[Line], snapshot: Snapshot) -> list[Line]:
+    """Keep the installations among ``lines`` for the last step; return the rest."""
+    decided, planned, others = master.run.deployment, _planned(master), []
+    vms = {address: vm for vm in decided.deferred for address in task_changes(vm)}
     for line in lines:
-        if vm := names.get(line.change.address):
-            decided.installations[vm] = leader
-            later = {it for it in decided.unreported if f"vm-{vm}" in it}  # in the CIB
+        if vm := vms.get(line.change.address):
+            if line.change.address in planned:  # else another run has given it up meanwhile
+                decided.installations[vm.name] = _host(vm, snapshot)
+            later = {it for it in decided.unreported if f"vm-{vm.name}" in it}  # in the CIB
             decided.unreported -= {line.change.address, *later}
         else:
             others.append(line)
     return others
+
+
+def _planned(master: Master) -> set[str]:
+    return {it.address for _, _, plan in master.run.deployment.expected for it in plan.changes}
+
+
+def _host(vm: Vm, snapshot: Snapshot) -> str:
+    """Return the node where the installer runs, or else the first where it may; or nothing."""
+    allowed = (it.name for it in snapshot.nodes if it.runs_pacemaker and it.name not in vm.avoid)
+    usable = [name for name in allowed if not snapshot.is_parked(name)]
+    return next(iter(snapshot.hosts(vm.name) or usable), "")
 
 
 @lasts

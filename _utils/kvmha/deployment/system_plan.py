@@ -130,7 +130,7 @@ def plan(
         if step.function != RESTART and (node == leader or not step.is_once)
         if answer.of(step).plan and answer.of(step).error is None
     ]
-    decided.deferred = installations.deferred(master, cluster)
+    decided.deferred = installations.deferred(master, cluster, snapshot)
     if leader and not (later or own.later or broken):
         decided.due = due(cluster, parts, snapshot, leader, _recorded(planned))
     else:

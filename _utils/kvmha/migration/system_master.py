@@ -68,7 +68,8 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
     cluster, snapshot = master.cluster(spec)[1], latest(master, spec)
     if (due := master.run.deployment.due) and (changed := due.changed_vms(cluster)):
         cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name in changed))
-    if later := {vm.name for vm in master.run.deployment.deferred}:  # they have no XML yet
+    later = {vm.name for vm in master.run.deployment.deferred} | snapshot.installing
+    if later:  # they have no XML yet
         cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in later))
     nodes = [node for node in master.in_service(cluster) if not snapshot.is_parked(node)]
     live = tuple(vm.name for vm in cluster.vms if vm.migrate)

@@ -125,6 +125,15 @@ def parse(xml: str) -> ClusterState:
     }
 
 
+def offline(status: Mapping[str, Any]) -> tuple[str, ...]:
+    """Return the nodes that are fenced or have left cleanly; without quorum, none is known to."""
+    return tuple(
+        node
+        for node, it in status["nodes"].items()
+        if status["quorate"] and not (it["online"] or it["unclean"] or it["pending"])
+    )
+
+
 def _stopped(root: Any) -> list[str]:
     """A job that restarts a VM keeps it stopped by a ban: see ``steering.keep_stopped``."""
     banned = root.xpath("bans/ban[starts-with(@id, 'kvmha-stop-')]/@resource")

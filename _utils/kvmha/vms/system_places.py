@@ -15,9 +15,12 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import derived, once_per_look
 from kvmha.core.xml_text import select
 from kvmha.disks.sources import path_of, sources
+from kvmha.host import system_homes as homes
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
+from kvmha.vms.cdrom import desired as cdrom
+from kvmha.vms.cdrom.places import is_within, mounts
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.desired import parse_stored, xml_path
 from kvmha.vms.domain.desired_disks import driver_type, new_format, stem
@@ -75,6 +78,7 @@ def copies(spec: ClusterSpec, vm: Vm) -> Iterator[Copy]:
 def refuse_mistakes(spec: ClusterSpec, vm: Vm) -> None:
     """Raise Refused if a file would be opened in the wrong format, or replaced by mistake."""
     root, placed = _root(spec, vm), as_placed(spec, vm)
+    refuse_stranded_cd(spec, vm)
     for (disk, stored), now in zip(_pairs(spec, vm, root), placed.disks, strict=True):
         if disk.is_block or now.file != disk.file or driver_type(vm, disk):
             continue
@@ -91,6 +95,16 @@ def refuse_mistakes(spec: ClusterSpec, vm: Vm) -> None:
             raise Refused(f"{path} exists already, and its format is not known", hint=hint)
         elif now.format == "qcow2" and not _resembles_qcow2(path):
             raise Refused(f"{path} is not a qcow2 image", hint=f"set format: raw; {_GUIDE}")
+
+
+def refuse_stranded_cd(spec: ClusterSpec, vm: Vm) -> None:
+    """Raise Refused if ``vm`` leaves the filesystem of its CD, which a standby would unmount."""
+    path = "" if (root := _root(spec, vm)) is None else cdrom.inserted(vm, root)
+    if path and not is_within(path, [spec.folder_of(vm), *mounts(spec, homes.wanted(spec, vm))]):
+        raise Refused(
+            f"{vm.name} would leave the filesystem of its CD {path}",
+            hint=f"first run salt-run kvmha.cdrom {vm.name} eject=True",
+        )
 
 
 def _refuse_replacing(spec: ClusterSpec, vm: Vm, new: Disk, root: Element | None) -> None:

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
+from kvmha.core.errors import Refused
 from kvmha.pillar import load
 from kvmha.vm_backup.restore import domain as restore_domain
+from kvmha.vms import system_places as places
 from kvmha.vms.cdrom import desired as cdrom
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import build, complete
@@ -75,3 +79,39 @@ def test_a_vlan_changes_at_once_and_a_model_at_the_next_start(deploy):
     (step,) = todo.steps
     assert '<tag id="43"/>' in step.xml and "e1000" not in step.xml
     assert [change.new for change in todo.rest] == ["e1000"]
+
+
+def test_an_empty_drive_does_not_keep_a_cd_of_the_domain_from_booting(deploy):
+    own = {"device": "cdrom", "source": {"file": ONE}, "target": {"dev": "sde", "bus": "sata"}}
+    settings = {"os": {"boot": ["cdrom", "hd"]}, "devices": {"disks": [own]}}
+    for stored in (None, deploy()):
+        root = deploy(stored, domain=settings)
+        assert [*map(cdrom.medium_in, root.xpath("devices/disk"))] == [ONE]
+    asked_for = deploy(root, domain=settings, cdrom=TWO)
+    assert cdrom.drive_of(deploy(asked_for, domain=settings)) is not None
+    assert cdrom.drive_of(deploy(driver_disk=ONE, seed={"user_data": "#cloud-config"})) is not None
+
+
+def test_the_boot_order_of_a_copy_gives_way_to_that_of_the_pillar(deploy):
+    root = deploy(restore_domain.hardware(deploy(), "db1", [])[0])
+    assert root.xpath("os/boot/@dev") == ["hd", "cdrom"]
+    order = {"devices": {"disks": [{"target": {"dev": "vda"}, "boot": {"order": 1}}]}}
+    root = deploy(root, disks=[{"file": "a.raw", "size": "1GiB"}], domain=order)
+    assert not root.xpath("os/boot")
+
+
+def test_a_vm_does_not_leave_the_filesystem_of_its_cd(deploy, spec_of, monkeypatch):
+    spec, vm = spec_of(disks=[{"file": "a.raw", "size": "1GiB"}])
+    home, root = spec.filesystem_of(vm), deploy()
+    both = (home, replace(home, name="fast", mount="/srv/fast"))
+    spec = replace(spec, storage=replace(spec.storage, filesystems=both))
+    moving = replace(spec, moving_vms=(replace(vm, filesystem="fast"),))
+    monkeypatch.setattr(places, "_root", lambda *_: root)
+    for cluster, path in ((moving, ONE), (spec, "/srv/fast/iso/a.iso")):
+        cdrom.override(root, path)
+        with pytest.raises(Refused, match="cdrom db1 eject=True"):
+            places.refuse_mistakes(cluster, vm)
+    places.refuse_mistakes(spec, replace(vm, cdrom=TWO))
+    places.refuse_mistakes(spec, replace(vm, disks=(replace(vm.disks[0], filesystem="fast"),)))
+    cdrom.override(root, "/srv/vmstore/db1/install.iso")  # moves with the VM
+    places.refuse_mistakes(moving, vm)

@@ -56,3 +56,7 @@ def test_cloud_init_sees_a_new_instance_and_no_inline_text_is_printed(example, g
     assert new.entry["seed"] == {"user_data": kept}
     assert seed_texts(new.vm)["meta-data"].startswith("instance-id: web2\n")
     assert new.notes[0].endswith("seed.meta_data, seed.network_config")
+
+
+def test_a_clone_is_pinned_like_its_source(example):
+    assert cloned(example, pinned_to="ha-host2")[1].entry["pinned_to"] == "ha-host2"

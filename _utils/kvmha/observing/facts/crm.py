@@ -10,6 +10,7 @@ from kvmha.observing.facts.aspects import Crm
 from kvmha.pacemaker import transitions
 from kvmha.pacemaker.cib import marks as cib_marks
 from kvmha.pacemaker.cib.marks import REASONS
+from kvmha.pacemaker.format_crm_mon import offline
 from kvmha.resources import retries
 
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
@@ -46,11 +47,7 @@ def of_crm_mon(status: Mapping[str, Any]) -> Crm:
         retried=tuple(status.get("retried", ())),
         fencing_history=tuple(status["fencing_history"]),
         options=status["options"],
-        offline=tuple(
-            node
-            for node, it in status["nodes"].items()
-            if status["quorate"] and not (it["online"] or it["unclean"] or it["pending"])
-        ),
+        offline=offline(status),
         stopped=tuple(status["disabled"]),
         sick_hosts={node: it[SICK] for node, it in status["nodes"].items() if SICK in it},
     )

@@ -20,7 +20,7 @@ from kvmha.observing.facts.aspects import NO_RESPONSE, NOT_ASKED, Aspect, Crm, M
 from kvmha.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.pacemaker.transitions import Transition
 from kvmha.vm_backup.format_records import History
-from kvmha.vms.tasks.record import is_blocking
+from kvmha.vms.tasks.record import is_blocking, is_installation
 
 F = TypeVar("F")
 HALTED = ("paused", "pmsuspended")  # states of libvirt's
@@ -185,6 +185,12 @@ class Snapshot:
         vm = resource.removeprefix("vm-")
         jobs = (tasks.jobs.get(vm, "") for tasks in self.each(aspects.Tasks).values())
         return resource in self.excused or any(map(is_blocking, jobs))
+
+    @property
+    def installing(self) -> set[str]:
+        """The VMs that are busy with an unattended installation."""
+        tasks = self.each(aspects.Tasks).values()
+        return {vm for it in tasks for vm, job in it.jobs.items() if is_installation(job)}
 
     def cannot_tell(self, hosts: Iterable[str], *, is_address: bool) -> bool:
         """Tell whether one of ``hosts`` does not say which VMs, or which addresses, it has."""

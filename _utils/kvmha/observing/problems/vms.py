@@ -40,6 +40,7 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield VMs and addresses that are in transition, nowhere, paused, or misplaced."""
     if not any(node.runs_pacemaker for node in status.snapshot.nodes):
         return
+    with_installer = {f"vm-{vm.name}" for vm in spec.vms if vm.install.is_unattended}
     for place in (*status.vms, *status.addresses):
         label = f"address {place.address}" if place.address else place.name
         if transition := status.snapshot.transition(place.resource):
@@ -47,7 +48,8 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         elif is_hidden(status, place) or len(place.nodes) > 1:
             continue
         elif not status.snapshot.has_resource(place.resource):
-            if place.nodes or not status.snapshot.is_excused(place.resource):
+            is_stray = place.nodes and place.resource not in with_installer
+            if is_stray or not status.snapshot.is_excused(place.resource):
                 yield _without_resource(status, place, label)
         elif not place.nodes and not place.believed:
             if place.address or any(vm.name == place.name for vm in spec.vms):

@@ -99,7 +99,7 @@ def boot(here: NodeContext, vm: str, force: bool, expect: str) -> Plan:
         else:
             done = restarts.restart(here, vm, "", force, None)
     finally:
-        is_ignored = cdrom_boot.withdraw(here.cluster, machine.vm)
+        is_ignored = cdrom_boot.withdraw(machine.folder)
     if is_ignored:
         hint = "salt-run kvmha.deploy updates the resource agents"
         raise KvmhaError(f"{vm} has started, but not from its CD", hint=hint)

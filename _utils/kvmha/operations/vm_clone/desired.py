@@ -24,8 +24,9 @@ from kvmha.vms.schema import Vm
 
 # Keys of the source's entry that neither name it, nor let the clone delay or displace another VM.
 _INHERITED = (
-    "avoid", "backup", "freeze", "migrate", "watchdog", "start_timeout", "stop_timeout",
-    "migrate_to_timeout", "migrate_from_timeout", "monitor_interval", "monitor_timeout",
+    "avoid", "pinned_to", "backup", "freeze", "migrate", "watchdog", "start_timeout",
+    "stop_timeout", "migrate_to_timeout", "migrate_from_timeout", "monitor_interval",
+    "monitor_timeout",
 )  # fmt: skip
 # Keys that nobody misses: they are the source's own past and state, or part of the domain.
 _UNMISSED = ("former_names", "state", "stopped", "install", "os", "domain", "heartbeat")

@@ -142,6 +142,7 @@ def _refuse_unfit(machine: Machine, running: Element | None) -> None:
         text = f"cannot move {vm.name}: its {begun.command} has not finished"
         raise Refused(text, hint=begun.command_line(vm.name))
     _refuse_fixed_paths(spec, vm)
+    places.refuse_stranded_cd(spec, vm)
     leftovers.refuse_shared(spec, vm.name, copier.old)
     record = folders.begun(copier.old)
     if not record and not moves.begun(spec, vm):

@@ -17,7 +17,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm_move import system_node as vm_move
 from kvmha.operations.vm_tasks import system_node
 from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.tasks.record import CLONE, INTERRUPTED, RUNNING, Record
+from kvmha.vms.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, Record
 
 _COLUMNS = ("VM", "task", "node", "user", "began", "state", "")
 _ANY = Focus(any_node=True)
@@ -58,8 +58,16 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
     found, notes = _find(job, vms)
     running, plans = [it for it in found if it.task.state == RUNNING], []
     killed = [it for it in found if (it.task.kind, it.task.state) == (CLONE, INTERRUPTED)]
+    installers = [
+        it
+        for it in found
+        if (it.task.kind, it.task.state) == (INSTALLATION, INTERRUPTED)
+        and not job.snapshot.active_on(f"vm-{it.task.vm}")
+    ]
     busy = {
-        it.task.vm for it in running + killed if not job.snapshot.transition(f"vm-{it.task.vm}")
+        it.task.vm
+        for it in running + killed + installers
+        if not job.snapshot.transition(f"vm-{it.task.vm}")
     }
     if others := tuple(vm for vm in vms if vm not in busy):
         plans.append(job.ask(job.leader(), vm_move.plan_cancel if test else vm_move.cancel, others))
@@ -72,7 +80,21 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
         change = Change(Action.RUN, f"vm:{task.vm}", None, f"cancel {what}")
         plans.append(Plan((change,), notes=(note,) if note else ()))
     plans += [abandon(job, it.task.vm, test=test) for it in killed]
+    plans += [_end_installer(job, it, test=test) for it in installers]
     return Plan.joined(plans).noted(*notes).to_dict()
+
+
+def _end_installer(job: Job, found: _Found, *, test: bool) -> Plan:
+    """Ask its host, unless that is known to run no installer: it may be off, or in standby."""
+    reader, mount, task = found
+    if not test:
+        seen = job.look([Aspect.HYPERVISOR])
+        is_up = task.node in {it.name for it in job.cluster.nodes} - {*seen.offline}
+        is_unknown = is_up and seen.cannot_tell([task.node], is_address=False)
+        for node in seen.hosts(task.vm) or [task.node if is_unknown else reader]:
+            job.ask(node, system_node.end_installer, mount, task.vm)
+    text = f"cancel its interrupted installation on {task.node}"
+    return Plan((Change(Action.RUN, f"vm:{task.vm}", None, text),))
 
 
 def _find(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:

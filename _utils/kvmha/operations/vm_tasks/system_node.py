@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 from kvmha.calls.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
@@ -26,14 +28,19 @@ def listed(here: NodeContext, mount: str) -> tuple[Record, ...]:
 @lasts
 def cancel(here: NodeContext, mount: str, task: Record) -> str:
     """End ``task``, wait for that, and return a note; raise KvmhaError if it was too late."""
-    _require(here, mount)
-    if not is_file_name(task.vm):
-        raise KvmhaError(f"{task.vm!r} is not the name of a VM")
-    lock.end(f"{mount}/{task.vm}", task.job, "by kvmha.cancel")
+    lock.end(_folder(here, mount, task.vm), task.job, "by kvmha.cancel")
     same = (it for it in tasks.listed(mount) if (it.vm, it.kind) == (task.vm, task.kind))
     if (ended := next(same, task)).state == DONE:
         raise KvmhaError(f"too late: the {task.kind} of {task.vm} is done")
     return ended.outcome
+
+
+@acts
+def end_installer(here: NodeContext, mount: str, vm: str) -> None:
+    """Give up the interrupted installation of ``vm``."""
+    from kvmha.vms.install.system import abandon  # noqa: PLC0415 - ADR 80
+
+    abandon(Libvirt(here.runner, here.uri), Path(_folder(here, mount, vm)), here.node)
 
 
 @acts
@@ -64,6 +71,13 @@ def vacate(here: NodeContext, reason: str, force: bool = False) -> Plan:
 
     eventually(going_on, timeout=lock.ENDING_SECONDS, interval=0.5)
     return Plan()
+
+
+def _folder(here: NodeContext, mount: str, vm: str) -> str:
+    _require(here, mount)
+    if not is_file_name(vm):
+        raise KvmhaError(f"{vm!r} is not the name of a VM")
+    return f"{mount}/{vm}"
 
 
 def _require(here: NodeContext, mount: str) -> None:

@@ -17,7 +17,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import SavedDisk
 from kvmha.vms.adopt.desired import PathFacts, snippet
-from kvmha.vms.cdrom.desired import DRIVE
+from kvmha.vms.cdrom.desired import BOOT_ORDER, DRIVE
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
 from kvmha.vms.domain import hardware as domain_hardware
@@ -68,6 +68,8 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     """
     root = copy.deepcopy(saved)
     _add_unnamed(root, disks)
+    if root.xpath("os/boot/@dev") == BOOT_ORDER:  # it comes back with the drive, as the pillar's
+        etree.strip_elements(root.find("os"), "boot")
     anew, kept = set(root.xpath(_ANEW)), _kept(root, disks)
     for store in root.xpath("os/nvram"):
         store.text = None

@@ -37,6 +37,7 @@ from kvmha.vm_backup.restore.system_survey import (
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store.system_losses import record_loss
 from kvmha.vm_backup.transfer.system_load import Damaged, load, verify
+from kvmha.vms.cdrom import system_boot as cdrom_boot
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired_disks import FINISHED
 from kvmha.vms.firmware.system_state import FirmwareState
@@ -107,6 +108,7 @@ def _replace(here: NodeContext, task: Task, work: Restore, stopping: Plan | None
     _write_record(work, replace(work.before, starts=starts))
     with nullcontext() if stopping is None else stop.stopped(here, task, work):
         _exchange(here, task, work)
+    cdrom_boot.withdraw(work.folder)
     if work.vm.install.is_wanted:  # a deployment would repeat an installation that was begun
         note_install(here.cluster, work.vm, FINISHED)
     record = Record(work.before.xml, starts, backup=work.backup.name, time=time.time())

@@ -12,6 +12,7 @@ from lxml import etree
 
 from kvmha.core.xml_text import select
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.desired_disks import SEED
 from kvmha.vms.domain.desired_hardware import is_foreign
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.hardware import I440FX, family_of, recorded
@@ -19,6 +20,7 @@ from kvmha.vms.schema import Vm
 
 ALIAS = "ua-cdrom"  # also QEMU's name for the drive, which agents/vm/cdrom.sh uses
 DRIVE = f"devices/disk[alias/@name='{ALIAS}']"
+BOOT_ORDER = ["hd", "cdrom"]
 _NAMESPACE = "urn:kvmha:cdrom:1"
 RECORD = f"{{{_NAMESPACE}}}cdrom"
 # libvirt boots only the CD with the lowest name, and other media begin at sdf.
@@ -43,6 +45,9 @@ def add_drive(root: Element, vm: Vm, stored: Element | None) -> None:
     is_kept = had is not None or (hardware and hardware.cdrom)
     if drive_of(root) is not None or not (is_needed or is_kept):
         return
+    are_both_in_use = had is not None and (medium_in(had) or _has_own_cd(stored, vm))
+    if _has_own_cd(root, vm) and not (is_needed or are_both_in_use):
+        return  # libvirt boots only one CD, and might choose the empty drive
     target = _target(root, stored)
     drive = domain.add(root.find("devices"), "disk", type="file", device="cdrom")
     domain.add(drive, "driver", name="qemu", type="raw")
@@ -51,8 +56,8 @@ def add_drive(root: Element, vm: Vm, stored: Element | None) -> None:
     domain.add(drive, "alias", name=ALIAS)
     if not select(root, "os/boot | devices/*/boot") and not _has_foreign_order(stored):
         for system in root.iterfind("os"):
-            domain.add(system, "boot", dev="hd")
-            domain.add(system, "boot", dev="cdrom")
+            for device in BOOT_ORDER:
+                domain.add(system, "boot", dev=device)
 
 
 def emptied(stored: Element) -> Element:
@@ -86,6 +91,18 @@ def override(root: Element, path: str) -> None:
     if path != of_pillar:
         metadata, *_ = root.findall("metadata") or [domain.add(root, "metadata")]
         etree.SubElement(metadata, RECORD, replaces=of_pillar, nsmap={"cdrom": _NAMESPACE})
+
+
+def inserted(vm: Vm, stored: Element) -> str:
+    """Return the medium of a command that a deployment keeps, or nothing."""
+    return medium_in(drive_of(stored)) if _replaced(stored) == vm.cdrom else ""
+
+
+def _has_own_cd(root: Element, vm: Vm) -> bool:
+    """Return True if ``root`` has a CD drive from ``domain.devices.disks``."""
+    others = {*select(root, "devices/disk[@device='cdrom']")} - {drive_of(root)}
+    media = map(medium_in, others)
+    return any(not it or (it != vm.driver_disk and not it.endswith(f"/{SEED}")) for it in media)
 
 
 def _replaced(root: Element) -> str | None:

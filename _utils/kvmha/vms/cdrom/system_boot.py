@@ -29,9 +29,9 @@ def request(spec: ClusterSpec, vm: Vm, root: Element, seconds: float) -> None:
     files.write(Path(spec.folder_of(vm), _REQUEST), f"{int(time.time() + seconds)} {way}\n")
 
 
-def withdraw(spec: ClusterSpec, vm: Vm) -> bool:
-    """Remove the request; return True if no start has taken it."""
-    path = Path(spec.folder_of(vm), _REQUEST)
+def withdraw(folder: Path) -> bool:
+    """Remove the request from a VM's folder; return True if no start has taken it."""
+    path = folder / _REQUEST
     is_left = path.exists()
     files.remove(path)
     return is_left

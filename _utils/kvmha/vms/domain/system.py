@@ -39,6 +39,7 @@ from kvmha.vms.domain.tpm_migration import advice as tpm_advice
 from kvmha.vms.format_image import Image
 from kvmha.vms.install import system_by_hand as by_hand
 from kvmha.vms.install.desired import task_changes
+from kvmha.vms.install.system import refuse_second
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
@@ -159,7 +160,7 @@ def apply(
     if not todo:
         return todo
     _refuse_unmounted(cluster, vm)
-    with _locked(minion, cluster, vm, todo) as task:
+    with _locked(runner, minion, cluster, vm, todo) as task:
         vm = places.as_placed(cluster, vm)
         again, observed, steps = _plan(runner, minion, cluster, vm, live)
         again.refuse_stale(todo.digest)
@@ -173,12 +174,13 @@ def apply(
 
 
 def _locked(
-    minion: Minion, cluster: ClusterSpec, vm: Vm, todo: Plan
+    runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, todo: Plan
 ) -> AbstractContextManager[tasks.Task | None]:
     """Lock ``vm``; for an unattended installation as a task, which other jobs do not wait for."""
     if not any(change.at.key == domain_disks.INSTALL for change in todo.changes):
         return vm_disks.alone(cluster, vm)
     node = cluster.name_of_minion(minion.name)
+    refuse_second(runner, cluster.folder_of(vm), node)
     return tasks.running(cluster.folder_of(vm), INSTALLATION, node, minion.on_progress)
 
 

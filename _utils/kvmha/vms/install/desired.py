@@ -53,6 +53,12 @@ def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> doma
     return root
 
 
+def drop_host_devices(root: domain.Element) -> None:
+    """Remove what is passed through: on another host, its address names another device."""
+    for device in root.xpath("devices/hostdev | devices/interface[@type='hostdev']"):
+        device.getparent().remove(device)
+
+
 def chosen_entry(vm: Vm, first: Entry | None) -> Entry | None:
     """Return the entry of the ISO image to boot directly; None to run its own boot loader.
 

@@ -6,12 +6,12 @@ import os
 import re
 import tempfile
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, printable, values
-from kvmha.core.errors import KvmhaError, TimedOut
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
 from kvmha.core.values import MIB
@@ -19,6 +19,8 @@ from kvmha.core.wait import eventually
 from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_io as disk_io
 from kvmha.host import system_room as room
+from kvmha.pacemaker import system as pacemaker
+from kvmha.pacemaker.format_crm_mon import offline
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
@@ -30,8 +32,11 @@ from kvmha.vms.guard import system as guard
 from kvmha.vms.install import desired, format_grub
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.schema import Vm
+from kvmha.vms.tasks import system as tasks
+from kvmha.vms.tasks.record import INSTALLATION, RUNNING
 from kvmha.vms.tasks.system import Cancelled, Task
 
+_MEDIA = ("iso", "kernel", "initrd")
 _LINES = 8  # of the console, in an error
 _TERMINAL_CONTROL = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|[()][0-~]|[0-~])")
 
@@ -55,6 +60,8 @@ def install(
     with _media(runner, spec, vm, fetch, read_text) as (booted, paths):
         if not libvirt.is_active(vm.name):
             root = desired.install_root(root, booted, paths)
+            if task.record.node in vm.avoid:  # a highstate cannot choose its host
+                desired.drop_host_devices(root)
             desired.log_console(root, str(log))
             firmware.prepare(runner, spec, vm, root)
             libvirt.create(domain.render(root))
@@ -67,6 +74,29 @@ def install(
         )
     task.conclude(f"the installer ended after {seconds:.0f} s")
     vm_disks.note_install(spec, vm, domain_disks.FINISHED)
+
+
+def refuse_second(runner: Runner, folder: str, node: str) -> None:
+    """Raise Refused if a killed run may have left an installer on another host than ``node``."""
+    last = tasks.latest(folder, INSTALLATION)
+    if not last or last.state != RUNNING or last.node == node:
+        return
+    if last.node not in offline(pacemaker.status(runner)):
+        hint = f"end it with salt-run kvmha.cancel {last.vm}, and deploy again"
+        raise Refused(f"the installer of {last.vm} may still run on {last.node}", hint=hint)
+
+
+def abandon(libvirt: Libvirt, folder: Path, node: str) -> None:
+    """Power off the installer that a killed run has left here, and remove its media."""
+    vm = folder.name
+    with suppress(Cancelled), tasks.running(str(folder), INSTALLATION, node, lambda _: None):
+        if (folder / f"{vm}.xml").exists():  # it has succeeded: a domain would be the VM itself
+            return
+        if libvirt.is_active(vm):
+            libvirt.destroy(vm)
+        for name in (domain_disks.ANSWERS, *(f"install.{key}" for key in _MEDIA)):
+            files.remove(folder / name)
+        raise Cancelled(f"the installation of {vm} was cancelled by kvmha.cancel")
 
 
 def _wait(libvirt: Libvirt, vm: Vm, log: Path, task: Task) -> float:
@@ -147,7 +177,7 @@ def _media(
     folder, installer = Path(spec.folder_of(vm)), vm.install
     paths: dict[str, str] = {}
     try:
-        for key in ("iso", "kernel", "initrd"):
+        for key in _MEDIA:
             if source := getattr(installer, key):
                 paths[key] = str(folder / f"install.{key}")
                 copy_medium(fetch(source), paths[key])

@@ -17,6 +17,7 @@ from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_freeze as freezes
+from kvmha.vms.cdrom import system_boot as cdrom_boot
 from kvmha.vms.domain import generation, overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.guard import system_chain as chains
@@ -82,6 +83,7 @@ def revert(
         overlays.point(disk, overlays.at_layer(layer.path, begun.layer), overlays.FORMAT)
     generation.renew(root)
     _require_off(machine)
+    cdrom_boot.withdraw(machine.folder)
     machine.store(root)
     machine.restore_firmware(name, root)
     finish(machine, starts=starts)

@@ -72,6 +72,11 @@ def is_blocking(job: str) -> bool:
     return is_task(job) and not gives_way(job)
 
 
+def is_installation(job: str) -> bool:
+    """Return True if the holder of a VM's lock runs its installer."""
+    return job.partition(" on ")[0] == _with_article(INSTALLATION)
+
+
 def cancellation(vm: str, job: str) -> str:
     """Return the preview's line for the cancellation of ``job``."""
     return f"{vm} is busy with {job}, which is cancelled"
