@@ -85,7 +85,7 @@ def test_a_running_installer_holds_up_no_deployment_and_is_resumed_on_its_host(s
     host = site.cluster.hosts["ha-host2"]
     site.cluster.files.append(DISK)
     host.domains.add("app1")
-    host.tasks["app1"] = "an installation on ha-host2"
+    host.tasks["app1"] = INSTALLATION
     site.document["vms"][0] = site.document["vms"][0] | {"priority": 7}
     outcome = site.type("deploy")
     assert outcome.status == 0 and XML not in site.cluster.files, outcome.problems
