@@ -12,6 +12,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.deployment import system_installations, system_waiting
 from kvmha.operations.vm_cdrom import system_node
+from kvmha.pillar import load
 from kvmha.pillar.document import PLANNED
 from kvmha.vms.cdrom import system_boot
 from kvmha.vms.domain.desired import complete
@@ -19,6 +20,7 @@ from kvmha.vms.install.desired import task_changes
 from kvmha.vms.snapshots.system_machine import Machine
 from kvmha.vms.tasks.record import INSTALLATION, INTERRUPTED, Record
 from tests.simulated import real_modules
+from tests.simulated.cluster_model import files_of
 from tests.simulated.simulated_clones import NodeWithClones
 from tests.simulated.simulated_vms import NodeWithVms
 
@@ -86,7 +88,7 @@ def test_a_running_installer_holds_up_no_deployment_and_is_resumed_on_its_host(s
     site.cluster.files.append(DISK)
     host.domains.add("app1")
     host.tasks["app1"] = INSTALLATION
-    site.document["vms"][0] = site.document["vms"][0] | {"priority": 7}
+    site.cluster.files.remove(files_of(spec := load(site.document), spec.vms[0])[0])  # other work
     outcome = site.type("deploy")
     assert outcome.status == 0 and XML not in site.cluster.files, outcome.problems
     host.tasks.clear()
