@@ -21,7 +21,7 @@ def history(
     Returns text, or ``entries`` with ``--out=json`` and over salt-api. Exits with 1 if no node
     responds.
 
-    :param name: VMs, which may have been deleted. Default: the whole cluster.
+    :param name: VMs or patterns, also of deleted VMs; ``host:H`` for a host. Default: all.
     :param str since: An age such as ``12h`` or ``365d``, or a date or time in UTC. Default: 7d.
     :param str until: The end, in the same form. Default: now.
     :param str minion: A node whose pillar is used; needed with several clusters.
@@ -35,5 +35,6 @@ def history(
     """
     from kvmha.operations.history import system_master as history_master
 
-    shown, vms = (history_master.listing, history_master.text), names_in(name)
-    return view(__opts__, __context__, "history", shown, minion, vms=vms, since=since, until=until)
+    shown = (history_master.listing, history_master.text)
+    options = {"names": names_in(name), "since": since, "until": until}
+    return view(__opts__, __context__, "history", shown, minion, **options)

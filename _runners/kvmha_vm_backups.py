@@ -95,6 +95,6 @@ def vm_backups(name: str | list[str] = "", cluster: str = "", minion: str = "") 
 
     shown, options = (
         (vm_backup.listing, vm_backup.text),
-        {"vms": names_in(name), "cluster": cluster},
+        {"names": names_in(name), "cluster": cluster},
     )
     return view(__opts__, __context__, "vm_backups", shown, minion, **options)

@@ -156,6 +156,9 @@ def test_a_damaged_backup_is_listed_as_such_and_not_built_on(vm):
     assert system_node.listing(vm.here).others == ("former",)
     listed = system_node.listing(vm.here, ("saved",), "former").backups
     assert ["missing" in entry.error for entry in listed] == [True, False]
+    removed = replace(vm.here, cluster=replace(vm.here.cluster, vms=()))
+    assert system_node.listing(removed, ("sa*",), "former").backups == listed
+    assert not system_node.listing(removed, ("x*", "../*"), "former").backups
     with pytest.raises(KvmhaError, match="not the name"):
         system_node.listing(vm.here, (), "..")
 

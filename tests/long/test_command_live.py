@@ -42,7 +42,7 @@ def test_a_vm_is_stopped_and_started_from_both_sides(story):
     master.run(f"{KVMHA} start-vm {VM}")
     assert story.host_of(VM)
     assert "would power off" in master.run(f"{KVMHA} poweroff --within 5min --test").stdout
-    refused = master.run(f"{KVMHA} continue-without {host.name}", check=False)
+    refused = master.run(f"{KVMHA} continue-without {host.name} --yes", check=False)
     assert "is a member of the cluster" in refused.stdout
 
 

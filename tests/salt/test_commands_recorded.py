@@ -42,6 +42,9 @@ def test_each_runner_function_is_recorded_unless_it_changes_nothing(tmp_path, mo
             named = (it for it in known.values() if it.kind is it.POSITIONAL_OR_KEYWORD)
             given = {it.name: "web1" for it in named if it.default is it.empty or it.name == "name"}
             given |= {"pillar": {"kvmha_secrets": {"a": SECRET}}} if "pillar" in known else {}
+            if name == "cdrom":
+                function(**given)  # only shows the CD
+                given["eject"] = True
             if "test" in known:
                 function(**given, test=True)
             function(**given)
@@ -100,9 +103,9 @@ def test_a_real_master_records_user_job_and_outcome(salt, monkeypatch):
             first.kill()
     salt.run(*stop)
     answer = json.loads(salt.run("salt-run", "kvmha.history", "--out=json").stdout)
-    killed, refused, failed = entries = answer["entries"][-3:]
-    assert [it["outcome"] for it in entries] == ["killed", "failed", "failed"]
+    killed, refused, again = entries = answer["entries"][-3:]
+    assert [it["outcome"] for it in entries] == ["killed", "refused", "refused"]
     assert all(it["user"] == "sudo_alice" and it["job"].isdigit() for it in entries)
-    assert killed["text"] == failed["text"] == "stop_vm name=web1 confirm=web1"
+    assert killed["text"] == again["text"] == "stop_vm name=web1 confirm=web1"
     assert "is busy with" in refused["detail"] and "started by sudo_alice" in refused["detail"]
     assert ["ha-host3" in note for note in answer["notes"]] == [True]

@@ -136,6 +136,7 @@ def test_a_misplaced_vm_gets_the_command_that_was_meant(site, command, meant):
     [
         ("backup web1", "no disk of web1 was saved", "kvmha.backup_vm web1"),
         ("start_vm web1 db1", "db1 was not started", "kvmha.start_vm web1,db1"),
+        ("start_vm web* db1", "db1 was not started", "kvmha.start_vm 'web*,db1'"),
         ("snapshot_vm web1 db1", "no snapshot of db1 was taken", "takes one VM"),
     ],
 )
@@ -169,7 +170,7 @@ def test_a_wrong_keyword_is_not_blamed_on_a_positional_argument(site):
 
 def test_the_list_shows_labels_as_text(site, site_with, changed):
     site.document = changed(site.document, {"vms[0].description": "<b>{{ 1 }}"})
-    head, web1, *_ = vm_list.text(site.type("vms").answer).splitlines()
+    *_, head, web1, _ = vm_list.text(site.type("vms").answer).splitlines()
     assert head.split()[-2:] == ["tags", "description"]
     assert web1.endswith("prod,front  <b>{{ 1 }}")
     assert "tags" not in vm_list.text(site_with().type("vms").answer)

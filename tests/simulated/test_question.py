@@ -118,3 +118,13 @@ def test_the_option_yes_confirms_but_allows_nothing(site_with):
         assert "needs permission" in site.type(f"maintenance {host_of_web1(site)}").problems[0]
         assert site.type("stop_vm web1 confirm=db1").status == 1
         assert site.type("stop_vm web1").status == 0
+
+
+@pytest.mark.parametrize("verb", ["restart_vm", "stop_vm"])
+def test_the_option_yes_interrupts_only_the_named_vms(site_with, verb):
+    tiers = [{"name": "data"}, {"name": "front", "after": "data"}]
+    site = site_with({"tiers": tiers, "vms[0].tier": "front", "vms[1].tier": "data"})
+    with attendant.present(Attendant(confirms=True)):
+        (problem,) = site.type(f"{verb} db1").problems
+        assert "web1" in problem and not site.cluster.log
+        assert site.type(f"{verb} web1,db1").status == 0

@@ -9,6 +9,7 @@ import re
 import shlex
 import textwrap
 from collections.abc import Collection, Mapping, Sequence
+from itertools import takewhile
 from typing import Any, NoReturn
 
 from kvmha.cli.overview import WIDTH
@@ -138,10 +139,21 @@ def _hint(parser: Parser, word: str, verbs: Collection[str]) -> str:
     return f"{parser.prog} --help"
 
 
-def for_salt(verb: Verb, given: Mapping[str, str], files: Sequence[str] = ()) -> list[str]:
-    """Return the arguments of ``salt-run`` with which each text arrives as it was typed."""
-    words, texts = [f"kvmha.{verb.function}", *map(_quoted, files)], []
-    for parameter in (it for it in verb.parameters if it.name in given):
+def for_salt(verb: Verb, given: Mapping[str, str], options: argparse.Namespace) -> list[str]:
+    """Return the arguments of ``salt-run`` with which each text arrives as it was typed.
+
+    Bare words go by position, so that the function notices a VM in the wrong place.
+    """
+
+    def is_bare(parameter: Parameter) -> bool:
+        word = getattr(options, f"bare_{parameter.name}", None) or ""
+        is_safe = word.isprintable() and "=" not in word  # Salt finds keywords even in quotes
+        return bool(word) and is_safe and parameter.is_text(word)
+
+    bare = [given[it.name] for it in takewhile(is_bare, verb.parameters)]
+    by_position = map(_quoted, [*bare, *getattr(options, "files", ())])
+    words, texts = [f"kvmha.{verb.function}", *by_position], []
+    for parameter in (it for it in verb.parameters[len(bare) :] if it.name in given):
         value = given[parameter.name]
         if not parameter.is_text(value):
             value = value.replace("\n", " ").lstrip("=")

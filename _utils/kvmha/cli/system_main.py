@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import argparse
 import difflib
+import io
 import json
 import os
 import sys
@@ -37,6 +38,8 @@ def all_verbs() -> Verbs:
 
 def main(argv: Sequence[str] | None = None) -> int:
     """Run one command; return 1 if it fails, and 2 for wrong arguments."""
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")  # the locale may be ASCII
     try:
         if "_ARGCOMPLETE" in os.environ:
             _complete(all_verbs())
@@ -83,12 +86,11 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
     parser = _declared(Parser(f"kvmha {name}"), name, verbs)
     if verb := verbs[name]:
         given, options = arguments.parse(parser, verb, words, verbs)
-        files = getattr(options, "files", ())
-        if name == "check" and files and not given:
+        if name == "check" and options.files and not given:
             return _check(options)
         from kvmha.cli.system_salt import run
 
-        run(arguments.for_salt(verb, given, files), options)
+        run(arguments.for_salt(verb, given, options), options)
     elif name in HOST_VERBS:
         options = parser.parse_args([f"--{it}" if it.startswith("minion=") else it for it in words])
         from kvmha.cli.system_salt import run_on_hosts

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+from collections.abc import Mapping
 from typing import Any
 
 from kvmha.cli import system_node
@@ -11,12 +12,26 @@ from kvmha.core.errors import Refused
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import attendant
 from kvmha.jobs.system_nodes import Nodes, required
+from kvmha.jobs.system_salt_run import answer_of
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.rule_helpers import known
 
 
-def perform(master: Master, verb: str, given: argparse.Namespace) -> dict[str, Any]:
-    """Return the ``lines`` that the hosts print for ``verb``."""
+def perform(opts: Mapping[str, Any], verb: str, given: argparse.Namespace) -> dict[str, Any]:
+    """Return ``retcode``, and the ``lines`` that the hosts print for ``verb`` or ``problems``."""
+
+    def run() -> dict[str, Any]:
+        answer = answer_of(opts, _lines, None, given.minion, verb=verb, given=given)
+        return answer | {"retcode": int("problems" in answer)}
+
+    if getattr(given, "test", False):
+        return run()
+    shown = {key: it for key in ("hosts", "is_off", "within") if (it := vars(given).get(key))}
+    return dict(commands.record({"__opts__": opts}, verb, shown, run))
+
+
+def _lines(master: Master, verb: str, given: argparse.Namespace) -> dict[str, Any]:
     nodes = Nodes.of(master, *master.cluster(None))
     work = {"poweroff": _poweroff, "continue-without": _continue_without}[verb]
     return {"lines": work(nodes, given)}
@@ -39,11 +54,13 @@ def _continue_without(nodes: Nodes, given: argparse.Namespace) -> list[str]:
     survivor = next((node for node in nodes.minions if node not in given.hosts), None)
     if not survivor:
         raise Refused("no host would be left", hint="name only the hosts that have not returned")
-    if (user := attendant.current()).can_be_asked:
+    if not given.yes:
         names = ",".join(given.hosts)
         text, impact = f"{survivor} fences {names}", Disruption.RESOURCE_RESTART
         if given.is_off:
             text = f"{survivor} takes {names} for off, which destroys data if that is wrong"
             impact = Disruption.DATA_LOSS
+        if not (user := attendant.current()).can_be_asked:
+            raise Refused(f"not confirmed: {text}", hint="repeat the command with --yes")
         user.ask(f"{text}. Then the VMs start.", (), impact, names)
     return [*nodes.ask(survivor, system_node.continue_without, tuple(given.hosts), given.is_off)]

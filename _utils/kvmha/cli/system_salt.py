@@ -39,17 +39,16 @@ def run_on_hosts(verb: str, options: argparse.Namespace) -> None:
         from salt.utils.verify import check_user
 
         from kvmha.cli.system_master import perform
-        from kvmha.jobs.system_salt_run import answer_of
 
         salt_run = SaltRun()
         salt_run.parse_args()
         opts = salt_run.config
         if not check_user(opts["user"]):
             raise KvmhaError("this command needs root", hint="run it with sudo")
-        answer = answer_of(opts, perform, None, options.minion, verb=verb, given=options)
-        status = int("problems" in answer)
+        answer = perform(opts, verb, options)
+        status = answer["retcode"]
         text = "\n".join(answer["problems" if status else "lines"])
-        display_output(answer | {"retcode": status} if options.out else text, opts=opts)
+        display_output(answer if options.out else text, opts=opts)
         salt_run.exit(status)
 
 

@@ -10,8 +10,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
+from kvmha.core.errors import Refused
 from kvmha.history import caller
-from kvmha.history.entry import COMMAND
+from kvmha.history.entry import COMMAND, REFUSED
 from kvmha.history.query import Query, lines
 from kvmha.history.system_recording import local_user, on_host
 from kvmha.notifications import system_history as history
@@ -34,5 +35,9 @@ def recorded(argv: Sequence[str], given: argparse.Namespace, root: Path) -> Iter
         return
     text = f"kvmha {shlex.join(argv)} on {socket.gethostname()}"
     vms = [given.vm] if "vm" in given else []
-    with caller.serving(caller.Caller(local_user())), on_host(COMMAND, text, vms, root):
-        yield
+    with caller.serving(caller.Caller(local_user())), on_host(COMMAND, text, vms, root) as it:
+        try:
+            yield
+        except Refused as error:  # the verbs check before they act
+            it.end(REFUSED, str(error))
+            raise

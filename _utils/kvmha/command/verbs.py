@@ -64,6 +64,7 @@ def _continue_without(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("hosts", metavar="HOST", nargs="+")
     text = "skip the fencing; if HOST is not off, this destroys data"
     parser.add_argument("--is-off", action="store_true", help=text)
+    parser.add_argument("--yes", action="store_true", help="do not ask; only the master would")
 
 
 def _poweroff(parser: argparse.ArgumentParser) -> None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 COMMAND, STARTED, STOPPED, MOVED = "command", "started", "stopped", "moved"
 BEGUN, DONE, FAILED, INTERRUPTED, KILLED = "begun", "done", "failed", "interrupted", "killed"
+REFUSED = "refused"  # a command that has changed nothing
 CONVERTED = "message-"  # begins the ID of an event that an earlier release has stored, without VMs
 LATEST = 2.0**33  # seconds since 1970; a later time is damage
 _YEAR = 366 * 86_400
@@ -43,7 +44,7 @@ class Entry:
 
 def merged(entries: Iterable[Entry]) -> list[Entry]:
     """Return each entry once, with its outcome if that is known; the oldest first."""
-    progress = sorted(entries, key=lambda it: (it.outcome != BEGUN, it.ended))
+    progress = sorted(entries, key=lambda it: (it.outcome != BEGUN, it.ended, len(it.vms)))
     return sorted({it.id: it for it in progress}.values(), key=lambda it: it.time)
 
 

@@ -19,6 +19,7 @@ from kvmha.history.entry import (
     CONVERTED,
     LATEST,
     MOVED,
+    REFUSED,
     STARTED,
     STOPPED,
     Entry,
@@ -30,7 +31,10 @@ _NOTICED = 15.0  # seconds after a command in which a watcher may notice its eff
 
 @dataclass(frozen=True)
 class Query:
-    """The entries between two times about ``vms``, which are names or patterns; or about all."""
+    """The entries between two times about ``vms``, which are names or patterns; or about all.
+
+    ``host:NAME`` among them stands for the entries that mention this host.
+    """
 
     vms: tuple[str, ...] = ()
     since: float = 0.0
@@ -59,9 +63,13 @@ class Query:
         own = {it.id for it in entries if names.intersection(_names(it))}
         moves = [it.time for it in entries if it.id in own and it.kind in (STARTED, STOPPED, MOVED)]
 
+        if hosts := {it.removeprefix("host:") for it in self.vms if it.startswith("host:")}:
+            own |= {it.id for it in entries if hosts.intersection(_words(it))}
+
         def may_be_cause(it: Entry) -> bool:
             end = max(it.time, it.ended) + _NOTICED
-            return it.kind == COMMAND and bisect_left(moves, it.time) < bisect_left(moves, end)
+            has_acted = it.kind == COMMAND and it.outcome != REFUSED
+            return has_acted and bisect_left(moves, it.time) < bisect_left(moves, end)
 
         return [it for it in entries if it.id in own or may_be_cause(it)]
 
@@ -85,7 +93,11 @@ def sentence(entry: Entry) -> str:
 
 
 def _names(entry: Entry) -> Sequence[str]:
-    return re.findall(r"[\w.-]*\w", entry.text) if entry.id.startswith(CONVERTED) else entry.vms
+    return _words(entry) if entry.id.startswith(CONVERTED) else entry.vms
+
+
+def _words(entry: Entry) -> list[str]:
+    return re.findall(r"[\w.-]*\w", entry.text)
 
 
 def _time(argument: str, text: str, now: float) -> float:

@@ -201,8 +201,7 @@ class Nodes:
         command = commands.current()
         if function not in _LOOKS:
             read_only.refuse(f"call {function} on a node")
-            if command:
-                command.concerns([kwargs.get("arguments", {}).get(key) for key in _VM_ARGUMENTS])
+            commands.acts([kwargs.get("arguments", {}).get(key) for key in _VM_ARGUMENTS])
         world = self.master.world
         seconds = {Wait.NO: 0.0, Wait.BRIEFLY: self.deadline, None: self.patience}
         seconds[Wait.LONGER] = min(2 * self.deadline, self.patience)

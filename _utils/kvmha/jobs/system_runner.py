@@ -12,7 +12,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.names import confirmation
+from kvmha.core.names import confirmation, names_in
 from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import attendant, progress
 from kvmha.jobs import system_incidents as incidents
@@ -21,6 +21,7 @@ from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.window import next_start
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter.modules import refuse_unconfirmed
 from kvmha.salt_adapter.system_salt_master import Master
 
@@ -54,7 +55,7 @@ class Work:
     A job that needs ``allow`` as well has a ``command``: its runner function and arguments.
     ``backup`` saves the configuration before the first step. ``notes`` and ``proceed`` end the
     preview, ``closing`` the result. ``seconds`` is the longest that the work may take, for a
-    maintenance window.
+    maintenance window. ``named`` are the VMs that the user has named, in a job without a focus.
     """
 
     steps: Sequence[Step] = ()
@@ -66,6 +67,7 @@ class Work:
     proceed: str = ""
     closing: Callable[[], Iterable[str]] = tuple
     seconds: float = 0.0
+    named: Sequence[str] = ()
 
 
 def run(
@@ -90,8 +92,10 @@ def run(
     """
     again = partial(run, master, title, plan, test=False, node=node, needs=needs, focus=focus)
     user, out = attendant.current(), master.run.out
-    job = Job.begin(master, title, test=test or bool(window), node=node, needs=needs, focus=focus)
-    work = plan(job)
+    with commands.checking():
+        only_looks = test or bool(window)
+        job = Job.begin(master, title, test=only_looks, node=node, needs=needs, focus=focus)
+        work = plan(job)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
         return Plan(notes=(*incidents.sentences(master), *work.notes)).to_dict()
     start = next_start(window, datetime.fromtimestamp(master.world.now()), work.seconds)
@@ -116,7 +120,7 @@ def run(
         master.run.out = out
         return again(confirm=work.confirm, allow=allow, window=window)
     if user.confirms and not confirm:
-        confirm = work.confirm
+        confirm = _confirmed_unseen(work, focus)
     if work.confirm:
         refuse_unconfirmed(confirm, work.confirm, work.effect)
     if window:
@@ -148,12 +152,19 @@ def preview(steps: Sequence[Step]) -> Plan:
     return replace(Plan.joined(step.plan for step in steps), base=base)
 
 
+def _confirmed_unseen(work: Work, focus: Focus | None) -> str:
+    """Return what ``--yes`` confirms: in a command for some VMs, no other VM."""
+    named = focus.vms if focus else work.named
+    return "" if named and {*names_in(work.confirm)} - {*named} else work.confirm
+
+
 def _effects(todo: Plan) -> list[str]:
     return [*(change.text() for change in todo.changes), *todo.impact]
 
 
 def perform(job: Job, steps: Iterable[Step]) -> Plan:
     """Run each step and wait for its gate; return what was done. The first error ends it."""
+    commands.acts()
     done = []
     for step in steps:
         if step.title:

@@ -7,15 +7,16 @@ from typing import Any
 
 from salt.exceptions import SaltException
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector
 from kvmha.core.names import names_in as names_in  # noqa: PLC0414 - for the runner's files
 from kvmha.core.plan import Plan
 from kvmha.jobs import progress
 from kvmha.jobs import system_lock as lock
 from kvmha.salt_adapter import misplaced
+from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import exit_status, is_for_people
+from kvmha.salt_adapter.modules import exit_status, is_for_people, is_refusal
 from kvmha.salt_adapter.system_salt_master import Master
 
 
@@ -38,6 +39,8 @@ def answer_of(
             master = master_of(opts, pillar if needs_document else {"kvmha": {}}, minion)
             return master.call(function, **given, **_with_selected_vms(master, kwargs))
     except (KvmhaError, SaltException) as error:
+        if isinstance(error, Refused) or is_refusal(error):
+            commands.refuse()
         return {"problems": [with_file(opts, str(error))]}
     finally:
         lock.release()
@@ -83,7 +86,11 @@ def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]
         return kwargs
     from kvmha.jobs.system_selection import selected  # noqa: PLC0415 - ADR 80
 
-    return kwargs | {"vms": master.call(selected, words=kwargs["vms"])}
+    vms = master.call(selected, words=kwargs["vms"])
+    misplaced.selects(vms)
+    if command := commands.current():
+        command.concerns(vms)
+    return kwargs | {"vms": vms}
 
 
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:

@@ -6,7 +6,7 @@ import functools
 from collections.abc import Callable, Sequence
 from fnmatch import fnmatchcase
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector
 from kvmha.jobs.system_gather import observe_cluster
 from kvmha.jobs.system_nodes import Nodes
@@ -17,10 +17,11 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 
 
-def selected(master: Master, words: Sequence[str]) -> list[str]:
+def selected(master: Master, words: Sequence[str], kinds: tuple[str, ...] = ("",)) -> list[str]:
     """Return ``words`` with each selector replaced by its VMs, in the order of the pillar.
 
-    Raises KvmhaError if a selector matches nothing: to many commands, no name means all VMs.
+    ``kinds`` limits that to the selectors that begin with one of these, such as ``tag:``.
+    Raises Refused if a selector matches nothing: to many commands, no name means all VMs.
     """
     pillar, cluster = master.cluster(None)
 
@@ -28,7 +29,10 @@ def selected(master: Master, words: Sequence[str]) -> list[str]:
     def look() -> Snapshot:
         return observe_cluster(Nodes.of(master, pillar, cluster), BASIC, is_view=True)
 
-    found = (_matching(cluster, it, look) if is_selector(it) else [it] for it in words)
+    found = (
+        _matching(cluster, it, look) if is_selector(it) and it.startswith(kinds) else [it]
+        for it in words
+    )
     return list(dict.fromkeys(name for names in found for name in names))
 
 
@@ -48,7 +52,7 @@ def _matching(cluster: ClusterSpec, selector: str, look: Callable[[], Snapshot])
         case _:
             names = [vm.name for vm in vms if fnmatchcase(vm.name, selector)]
     if not names:
-        raise KvmhaError(f"{selector!r} matches no VM in the pillar", hint=hint)
+        raise Refused(f"{selector!r} matches no VM in the pillar", hint=hint)
     return names
 
 

@@ -142,9 +142,8 @@ class Call:
         if not (words and self._vm):
             return words
         is_repeated = not {*self._own}.isdisjoint(names_in(words[0]))
-        is_confirmation = self._place == "confirm" and any(map(is_selector, self._own))
         is_copy = self._place == "to" and self._vm.annotation is str
-        return [] if is_repeated or is_confirmation or is_copy else words
+        return [] if is_repeated or is_copy else words
 
     def _advice(self, words: Sequence[str]) -> str:
         """Return the command that was probably meant. A preview stays a preview."""
@@ -163,6 +162,12 @@ def check(load: Callable[[], ClusterSpec]) -> None:
     """Check the call that is being watched, if there is one: see ``Call.check``."""
     if call := _current.get():
         call.check(load)
+
+
+def selects(vms: Sequence[str]) -> None:
+    """Tell the watched call the ``vms`` of its selectors: to repeat one of them is no mistake."""
+    if (call := _current.get()) and call.misplaced and {*vms} & {*names_in(call.misplaced[0])}:
+        call.misplaced = []
 
 
 def _command(function: str, args: Sequence[Any], kwargs: Mapping[str, Any]) -> str:

@@ -45,8 +45,10 @@ def begins_deployment(state: State[P]) -> State[P]:
         if salt.get("__low__", {}).get("__sls__") == "kvmha.orch.deploy":  # others lack the end
             commands.begin_orchestration(salt)
         result = guarded(*args, **kwargs)
-        if result["changes"] and (command := commands.current()):
-            command.concerns(list(result["changes"]))
+        if result["result"] is False:
+            commands.refuse()
+        else:
+            commands.acts(list(result["changes"]))
         return result
 
     return call

@@ -11,14 +11,17 @@ from functools import partial
 from typing import Any
 
 from kvmha.core import read_only, secrets, serialize
+from kvmha.core.errors import KvmhaError
 from kvmha.history.caller import Caller
-from kvmha.history.entry import COMMAND, DONE, FAILED
+from kvmha.history.entry import COMMAND, DONE, FAILED, REFUSED
 from kvmha.history.system_recording import Recording, harmless, local_user
 from kvmha.history.system_store import Batch, Store
 from kvmha.pillar.document import secrets_of
 from kvmha.spec.cluster import ClusterSpec
 
 _ONLY_OUTPUT = ("report", "schema")  # these write no more than the file that they are asked for
+_SHOWS_WITHOUT = {"adopt_vm": ("name",), "cdrom": ("iso", "eject", "boot")}
+_COPIES = ("clone_vm", "restore_vm")  # their ``to`` is a new VM
 _RIDING, _DELIVERED = 6, 60  # lines of the master's log
 _thread = threading.local()  # Salt's loader discards a context variable after each state
 
@@ -38,6 +41,7 @@ class Command(Recording):
         super().__init__(COMMAND, text, by, vms)
         self.post: Callable[[Batch], None] | None = None
         self.hidden: frozenset[str] = frozenset()
+        self.has_acted = self.is_refused = False
         self._cache, self._rider = str(opts.get("cachedir", "")), Rider(by)
         self._former_names: dict[str, tuple[str, ...]] = {}
 
@@ -48,7 +52,11 @@ class Command(Recording):
         self.hidden |= frozenset(secrets_of(pillar).values())
         self._former_names = {vm.name: vm.former_names for vm in cluster.vms}
         self.concerns(self.entry.vms)
-        self.keep_in(store := Store.of_master(self._cache, cluster.cluster.first_name))
+        self.keep_in(Store.of_master(self._cache, cluster.cluster.first_name))
+
+    def keep_in(self, store: Store) -> None:
+        """Also let the beginning ride to the nodes."""
+        super().keep_in(store)
         self._rider = replace(self._rider, batch=harmless(lambda: store.latest(_RIDING)) or Batch())
 
     def concerns(self, data: object) -> None:
@@ -57,7 +65,9 @@ class Command(Recording):
         named = {*words, *(it.removeprefix("vm-") for it in words)} & self._former_names.keys()
         vms = tuple(sorted(named.union(self.entry.vms)))
         former = {vm: names for vm in vms if (names := self._former_names.get(vm))}
-        self.entry = replace(self.entry, vms=vms, former_names=former)
+        before, self.entry = self.entry, replace(self.entry, vms=vms, former_names=former)
+        if self.store and self.entry != before:  # the command may be killed before its end
+            self.keep_in(self.store)
 
     def metadata(self) -> dict[str, Any]:
         """Return Salt's ``metadata`` for a job. Nodes with an earlier release ignore it."""
@@ -69,6 +79,8 @@ class Command(Recording):
             return
         if not self.store and self._cache:
             self.keep_in(Store.of_master(self._cache))
+        if outcome == FAILED and self.is_refused and not self.has_acted:
+            outcome = REFUSED
         lines = secrets.without_values(detail, self.hidden).splitlines()
         super().end(outcome, " ".join(secrets.shown("", it.strip()) or "" for it in lines))
         if (store := self.store) and (post := self.post):
@@ -83,21 +95,49 @@ def current() -> Command | None:
     return command if command and not command.entry.ended else None
 
 
+def acts(data: object = None) -> None:
+    """Note that the current command may now change something, such as the VMs in ``data``."""
+    if command := current():
+        command.has_acted = True
+        command.concerns(data)
+
+
+def refuse() -> None:
+    """Let the failure of the current command count as a refusal, unless it has acted."""
+    if command := current():
+        command.is_refused = True
+
+
+@contextmanager
+def checking() -> Iterator[None]:
+    """Take any KvmhaError of the block for a refusal: those of nodes arrive without their class."""
+    try:
+        yield
+    except KvmhaError:
+        refuse()
+        raise
+
+
 def recorded(function: Callable[..., Any], run: Callable[..., Any]) -> Callable[..., Any]:
     """Return ``run``, which calls the runner ``function``, with a record of changing calls."""
 
     def call(*args: Any, **given: Any) -> Any:
         work = partial(run, *args, **given)
-        return _record(function, given, work) if _is_changing(function, given) else work()
+        if not _is_changing(function, given):
+            return work()
+        return record(function.__globals__, function.__name__, given, work)
 
     return call
 
 
-def _record(function: Callable[..., Any], given: Mapping[str, Any], run: Callable[[], Any]) -> Any:
-    salt = function.__globals__
+def record(
+    salt: Mapping[str, Any], verb: str, given: Mapping[str, Any], run: Callable[[], Any]
+) -> Any:
+    """Return the answer of ``run``, and record it as a command. ``salt`` has ``__opts__``."""
     shown = (f"{key}={_shown(key, it)}" for key, it in given.items() if not key.startswith("__"))
-    text = " ".join([function.__name__, *shown])
-    names = " ".join(_texts(given.get("name"))).replace(",", " ").split()
+    text = " ".join([verb, *shown])
+    named = [given.get("name"), given.get("to") if verb in _COPIES else None]
+    names = " ".join(_texts(named)).replace(",", " ").split()
     vms = [name for name in names if re.fullmatch(r"[\w.-]{1,64}", name)]
     with _performing(Command(salt.get("__opts__", {}), text, _caller(salt), vms)) as command:
         command.hidden = frozenset(_texts((given.get("pillar") or {}).get("kvmha_secrets")))
@@ -141,7 +181,8 @@ def _performing(command: Command) -> Iterator[Command]:
 
 def _is_changing(function: Callable[..., Any], given: Mapping[str, Any]) -> bool:
     name = function.__name__
-    only_shows = name in _ONLY_OUTPUT or (name == "adopt_vm" and not given.get("name"))
+    needed = _SHOWS_WITHOUT.get(name)
+    only_shows = name in _ONLY_OUTPUT or (needed and not any(map(given.get, needed)))
     return not (only_shows or given.get("test") or read_only.is_promised(function.__doc__))
 
 

@@ -17,6 +17,7 @@ from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes, Wait, required
 from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.system_selection import selected
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vm_backup import system_node as node
@@ -95,8 +96,9 @@ def delete(
     )
 
 
-def listing(master: Master, vms: Sequence[str], cluster: str = "") -> dict[str, Any]:
+def listing(master: Master, names: Sequence[str], cluster: str = "") -> dict[str, Any]:
     """Return the fields of a ``Listing``, and the ``time``. It needs one node, and no quorum."""
+    vms = selected(master, names, ("tag:", "tier:", "host:"))  # the node resolves patterns
     nodes = Nodes.of(master, *master.cluster(None))
 
     def waits(answers: Mapping[str, Listing | Unknown]) -> dict[str, Wait]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fnmatch
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
@@ -12,6 +13,7 @@ from typing import TypeVar
 from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import is_selector
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import is_file_name, rounded_size
 from kvmha.pacemaker import system as pacemaker
@@ -109,13 +111,15 @@ def clean_up(here: NodeContext, name: str) -> None:
 
 @looks
 def listing(here: NodeContext, vms: tuple[str, ...] = (), cluster: str = "") -> Listing:
-    """Return the backups of ``vms``, by default of all; they need not be in the pillar."""
-    _require_names(*vms, *filter(None, [cluster]))
+    """Return the backups of ``vms`` (names or patterns), or of all, in the pillar or not."""
+    _require_names(*(it for it in vms if not is_selector(it)), *filter(None, [cluster]))
     top, names, others = _briefly(here, partial(_overview, here, cluster))
+    known = [*names, *(vm.name for vm in here.cluster.vms)]
+    asked = [vm for it in vms for vm in (fnmatch.filter(known, it) if is_selector(it) else [it])]
     identities = _identities(here, top)
 
     def read(advance: Advance) -> tuple[Entry, ...]:
-        folders = dict.fromkeys([*map(here.cluster.first_name_of, vms), *vms] or names)
+        folders = dict.fromkeys([*map(here.cluster.first_name_of, asked), *asked] if vms else names)
         shelves = (directory.survey(top / name, advance) for name in folders)
         return tuple(entry for it in shelves for entry in _entries(here, it, identities))
 

@@ -186,3 +186,12 @@ def test_a_verb_of_a_host_is_in_history_and_journal(tmp_path_factory, monkeypatc
     assert main(["history"], WithoutCluster(), root) == 0
     _, row = capsys.readouterr().out.splitlines()
     assert r"sudo_alice  kvmha start-vm 'web\x1b[2J' on" in row and row.endswith("no cluster")
+
+
+def test_a_hosts_refusal_is_no_failure(store, tmp_path, monkeypatch):
+    def refuse(*_):
+        raise Refused("it would interrupt another VM")
+
+    monkeypatch.setattr("kvmha.command.system_vms.start", refuse)
+    assert main(["start-vm", "web1"], Runner(), tmp_path) == 1
+    assert [it.outcome for it in store.entries()] == ["begun", "refused"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import re
 import shlex
 
@@ -61,7 +62,15 @@ def test_text_stays_text(calls, text):
     main(["snapshot-vm", "010", "--description", text, "no"])
     main(["snapshot_vm", "name=010", "snapshot=no", f"description={text}"])
     named = {"name": "010", "snapshot": "no", "description": text}
-    assert calls == [("kvmha.snapshot_vm", [], named)] * 2
+    assert [it[1:] for it in calls] == [(["010", "no"], {"description": text}), ([], named)]
+
+
+def test_check_prints_in_an_ascii_locale(tmp_path, monkeypatch):
+    (file := tmp_path / "kvmha.sls").write_text("kvmha: {grün: 1}", encoding="utf-8")
+    monkeypatch.setattr(
+        "sys.stdout", io.TextIOWrapper(out := io.BytesIO(), "ascii", write_through=True)
+    )
+    assert main(["check", str(file)]) == 1 and rb"gr\xfcn" in out.getvalue()
 
 
 @pytest.mark.parametrize(
@@ -72,7 +81,7 @@ def test_text_stays_text(calls, text):
             {"allow": {"data_loss": ["a"]}, "test": True},
         ),
         ("status drift=False --silent 3", {"drift": False, "silent": 3}),
-        ("adopt-vm --test a from=b", {"name": "a", "from": "b", "test": True}),
+        ("adopt-vm --test name=a from=b", {"name": "a", "from": "b", "test": True}),
         ("check", {}),
     ],
 )
@@ -114,6 +123,7 @@ def installed(tmp_path):
         ("stop-vm a --yes", "kvmha.stop_vm"),
         ("start --yes", "kvmha.start"),
         ("poweroff --within 5min --test", "poweroff"),
+        ("continue-without a --yes", "continue-without"),
         ("continue-without a b --is-off", "continue-without"),
     ],
 )

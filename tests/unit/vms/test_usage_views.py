@@ -34,8 +34,10 @@ def test_close_readings_keep_the_base_and_a_fallen_total_has_no_rate():
 def test_list():
     facts = {Aspect.HYPERVISOR: Hypervisor({VM.name: "running"}, usage=USAGE)}
     row = vm_list._row(Snapshot(0, (ObservedNode.of("ha-host1", facts),)), VM, Details())
-    line = vm_list.text({"time": 0, "vms": {VM.name: row}}).splitlines()[1]
-    assert " ".join(CELLS) in " ".join(line.split())
+    row |= {"tags": ["prod"], "description": "word " * 30, "unknown": []}
+    text = vm_list.text({"time": 0, "vms": {VM.name: row}})
+    assert " ".join([VM.name, *CELLS]) in " ".join(text.split())
+    assert max(map(len, text.splitlines())) < 80
 
 
 def test_page():

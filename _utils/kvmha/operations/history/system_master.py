@@ -3,28 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from fnmatch import fnmatchcase
 from typing import Any
 
 from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import is_selector
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import age, utc
 from kvmha.history.entry import Entry
 from kvmha.history.query import Query, lines
 from kvmha.history.system_store import Store
 from kvmha.jobs.system_nodes import Nodes, Wait
+from kvmha.jobs.system_selection import selected
 from kvmha.operations.history import system_node
 from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.rule_helpers import known
 
 _MOST = 3000  # entries; Salt limits the size of a response
 _SKEW = 5.0  # seconds
 
 
-def listing(master: Master, vms: Sequence[str], since: str, until: str) -> dict[str, Any]:
-    """Return the ``entries`` about ``vms``, or all; see ``salt-run kvmha.history``."""
+def listing(master: Master, names: Sequence[str], since: str, until: str) -> dict[str, Any]:
+    """Return the ``entries`` about ``names``, or all; see ``salt-run kvmha.history``."""
     pillar, cluster = master.cluster(None)
-    former = [name for vm in cluster.vms if vm.name in vms for name in vm.former_names]
+    vms = selected(master, names, ("tag:", "tier:"))  # the history itself resolves the others
+    present = (vm for vm in cluster.vms if any(fnmatchcase(vm.name, it) for it in vms))
+    former = [name for vm in present for name in vm.former_names]
     query = Query.parse([*vms, *former], since, until, master.world.now())
     copies, notes = _copies(Nodes.of(master, pillar, cluster), query)
     stores = [
@@ -42,7 +49,7 @@ def listing(master: Master, vms: Sequence[str], since: str, until: str) -> dict[
         return answer | {"problems": [str(KvmhaError(text, hint="on a host: kvmha history"))]}
     for vm in () if entries else vms:
         try:
-            vm_named(cluster, vm)
+            _require_known(cluster, vm)
         except KvmhaError as error:
             answer["problems"] = [str(error)]
     return answer
@@ -52,6 +59,14 @@ def text(answer: Mapping[str, Any]) -> str:
     """Return what ``listing`` has returned as a table."""
     entries = [serialize.from_dict(Entry, it) for it in answer["entries"]]
     return "\n".join([*lines(entries, answer["since"]), *answer["notes"]])
+
+
+def _require_known(cluster: ClusterSpec, word: str) -> None:
+    if not is_selector(word):
+        vm_named(cluster, word)
+    elif word.startswith("host:") and not cluster.node(host := word.removeprefix("host:")):
+        hint = known(host, [node.name for node in cluster.nodes])
+        raise KvmhaError(f"the pillar has no node {host!r}", hint=hint)
 
 
 def _copies(nodes: Nodes, query: Query) -> tuple[list[Sequence[Entry]], list[str]]:

@@ -126,7 +126,7 @@ def _by_pacemaker(snapshot: Snapshot, view: Crm, resource: str, host: str) -> st
 
 
 def text(answer: Mapping[str, Any]) -> str:
-    """Return ``listing`` as a table."""
+    """Return ``listing`` as tables: a single one would be too wide for a terminal."""
     rows = [
         (
             name,
@@ -137,11 +137,6 @@ def text(answer: Mapping[str, Any]) -> str:
             f"{'?' if vm['disk_used'] is None else values.rounded_size(vm['disk_used'])}"
             f"/{values.rounded_size(vm['disk_size'])}",
             f"{values.age(answer['time'] - vm['last_backup'])} ago" if vm["last_backup"] else "-",
-            *(
-                serialize.from_dict(VmUsage, vm["usage"]).cells()
-                if vm["usage"]
-                else ["-"] * len(_USAGE)
-            ),
         )
         for name, vm in answer["vms"].items()
     ]
@@ -150,15 +145,24 @@ def text(answer: Mapping[str, Any]) -> str:
         for reason in vm["unknown"]:
             reasons.setdefault(reason, []).append(name)
     notes = [f"{printable.some(names, 5)}: {reason}" for reason, names in reasons.items()]
-    lines = table(_with_labels([_COLUMNS + _USAGE, *rows], [*answer["vms"].values()]))
-    return "\n".join([*lines, *notes]) if rows else "The pillar has no VMs."
+    tables: list[Sequence[Sequence[str]]] = [
+        [_COLUMNS, *rows],
+        _usage_rows(answer["vms"]),
+        _label_rows(answer["vms"]),
+    ]
+    shown = "\n\n".join("\n".join(table(it)) for it in tables if len(it) > 1)
+    return "\n".join([shown, *notes]) if rows else "The pillar has no VMs."
 
 
-def _with_labels(
-    rows: Sequence[Sequence[str]], vms: Sequence[Mapping[str, Any]]
-) -> list[Sequence[str]]:
-    """Add the columns for tags and descriptions, each only if a VM has some."""
-    tags = ["tags", *(",".join(vm["tags"]) for vm in vms)]
-    texts = ["description", *(printable.short(vm["description"], 60) for vm in vms)]
-    used = [column for column in (tags, texts) if any(column[1:])]
-    return [[*row, *(it or "-" for it in more)] for row, *more in zip(rows, *used, strict=True)]
+def _usage_rows(vms: Mapping[str, Any]) -> list[tuple[str, ...]]:
+    used = {vm: serialize.from_dict(VmUsage, it["usage"]) for vm, it in vms.items() if it["usage"]}
+    return [("vm", *_USAGE), *((vm, *it.cells()) for vm, it in used.items())]
+
+
+def _label_rows(vms: Mapping[str, Any]) -> list[tuple[str, ...]]:
+    rows = (
+        (vm, ",".join(it["tags"]) or "-", printable.short(it["description"], 60) or "-")
+        for vm, it in vms.items()
+        if it["tags"] or it["description"]
+    )
+    return [("vm", "tags", "description"), *rows]

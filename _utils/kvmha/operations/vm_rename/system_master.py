@@ -54,6 +54,7 @@ def _work(job: Job, vm: Vm) -> Work:
         confirm=",".join([vm.name, *others]),
         effect=f"renames {todo.changes[0].old} to {vm.name}{restarts}",
         closing=lambda: [rest],
+        named=[vm.name],
     )
 
 
