@@ -44,7 +44,12 @@ class Recording:
     def keep_in(self, store: Store) -> None:
         """Write the beginning to ``store``, which will also get the end."""
         self.store, entry = store, self.entry
-        harmless(lambda: (store.add(entry), end_killed(store, self._root)))
+
+        def write() -> None:
+            store.add(entry)
+            end_killed(store, self._root)
+
+        harmless(write)
 
     def end(self, outcome: str, detail: str = "") -> None:
         """Record the outcome, unless that was done before."""

@@ -104,8 +104,8 @@ class Call:
             cluster = load()
         except KvmhaError:
             return  # the function reports that, if it needs the pillar
-        others = (cluster.cluster, *cluster.nodes, *cluster.storage.filesystems)
-        vms = {vm.name for vm in cluster.vms} - {it.name for it in others}
+        vms = {vm.name for vm in cluster.vms} - {it.name for it in cluster.storage.filesystems}
+        vms -= {cluster.cluster.name, *(node.name for node in cluster.nodes)}
 
         def names_vms(word: str) -> bool:
             return " " not in word and any(it in vms or is_selector(it) for it in names_in(word))

@@ -163,7 +163,8 @@ def end_orchestration(results: Iterable[Mapping[str, Any]]) -> None:
     failed = [it for it in results if it.get("result") is False]
     first = min(failed, key=lambda it: it.get("__run_num__", 0), default={})
     reason = ": ".join(_texts([first.get("__id__"), first.get("comment")]))
-    if command is getattr(_thread, "orchestration", None):
+    orchestration: Command | None = getattr(_thread, "orchestration", None)
+    if command is orchestration:
         command.end(FAILED if failed else DONE, reason)
     else:  # kvmha.deploy prints its failures, and need not return them
         command.entry = replace(command.entry, detail=reason)
