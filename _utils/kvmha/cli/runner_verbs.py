@@ -8,7 +8,7 @@ import shlex
 from dataclasses import dataclass
 
 _KEYWORD = re.compile(r"``(\w+)=[A-Z]+``")  # how a docstring names those of ``**more``
-_PARAMETER = re.compile(r"^(?::param (?:\S+ )?(\w+):|(\w+)(?=\n ))(.*(?:\n +.+)*)", re.MULTILINE)
+_PARAMETER = re.compile(r"^(?::param (?:\w+ )?(\w+):|(\w+)(?=\n ))(.*(?:\n +.+)*)", re.MULTILINE)
 _EXAMPLE = re.compile(r"^ +salt-run kvmha\.\w+(.*)", re.MULTILINE)
 _FUNCTION = re.compile(r"(?:salt-run |(?<=``))kvmha\.(?!sls)(\w+)")
 # For docstrings that leave out the arguments which most functions share.

@@ -179,13 +179,13 @@ def test_a_verb_of_a_host_is_in_history_and_journal(tmp_path_factory, monkeypatc
     (root / "dev").mkdir()
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as journal:
         journal.bind(str(root / "dev/log"))
-        for line in ("vms", "poweroff --within 5min --test", "start-vm web\x1b[2J"):
+        for line in ("vms", "poweroff --within 5min --test", "start-vm web\x1bc"):
             assert main(line.split(), WithoutCluster(), root) == 1
         first, last = (journal.recv(999, socket.MSG_DONTWAIT).decode() for _ in range(2))
     assert "user=sudo_alice" in first and first.endswith("begun") and "failed: no cluster" in last
     assert main(["history"], WithoutCluster(), root) == 0
     _, row = capsys.readouterr().out.splitlines()
-    assert r"sudo_alice  kvmha start-vm 'web\x1b[2J' on" in row and row.endswith("no cluster")
+    assert r"sudo_alice  kvmha start-vm 'web\x1bc' on" in row and row.endswith("no cluster")
 
 
 def test_a_hosts_refusal_is_no_failure(store, tmp_path, monkeypatch):
