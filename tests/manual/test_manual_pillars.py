@@ -28,6 +28,6 @@ PILLARS = {
 def test_pillars_on_all_pages_load_and_build(text, example):
     pillar = yaml.safe_load(text)["kvmha"]
     is_whole = {"cluster", "nodes", "fencing"} <= pillar.keys()
-    spec = load(pillar if is_whole else example("three_node") | pillar)
+    spec = load(pillar if is_whole else example("three_node") | {"validate": {}} | pillar)
     desired = pacemaker.build(spec, "external/sbd", secrets={"ipmi1": "x"})
     assert cib_merge.edit(cib.EMPTY, desired)[1]

@@ -221,6 +221,7 @@ def test_a_vm_that_is_rebuilt_from_a_backup_keeps_its_new_generation_id(stored):
 
 def test_an_older_windows_gets_socket_and_generation_id_only_on_request(changed):
     pillar = yaml.safe_load((CASES / "domain/new_windows_vm/spec.yaml").read_text())
+    del pillar["vms"][0]["cdrom"]  # which that release did not have
     observed = build.Observed(xml=released("1e032b12-windows"))
     spec = load(pillar)
     assert build.desired_xml(spec, spec.vms[0], observed) is None
