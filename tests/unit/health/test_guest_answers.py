@@ -6,6 +6,7 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
+from kvmha.observing.facts import system_cib
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates, guests
 from kvmha.observing.problems.checks import status
@@ -46,11 +47,23 @@ def test_a_guest_answers_only_while_its_monitor_passes(example, changed, healthy
 
 
 def test_a_monitor_counts_once_it_is_deployed(example, changed, monkeypatch):
+    monkeypatch.setattr(system_cib, "query", lambda _: None)
     spec = load(changed(example("lab"), MONITOR))
     monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/web1.xml"/>')
     assert list(look_at(Runner(), spec, [Aspect.CONFIGURATION]).configuration.monitored) == []
     monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/monitor"/>')
     assert list(look_at(Runner(), spec, [Aspect.CONFIGURATION]).configuration.monitored) == ["web1"]
+
+
+@pytest.mark.parametrize(("end", "monitored"), [(1, ["web1"]), (2**40, [])])
+def test_a_suspended_monitor_does_not_count(example, changed, monkeypatch, end, monitored):
+    live = f"""<cib><configuration/><status><node_state join="member"><transient_attributes>
+    <instance_attributes><nvpair name="kvmha-unchecked-vm-web1" value="{end}"/>
+    </instance_attributes></transient_attributes></node_state></status></cib>"""
+    monkeypatch.setattr(system_cib, "query", lambda _: live)
+    monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/monitor"/>')
+    seen = look_at(Runner(), load(changed(example("lab"), MONITOR)), [Aspect.CONFIGURATION])
+    assert list(seen.configuration.monitored) == monitored
 
 
 def test_the_gate_allows_for_guests_that_use_all_their_time(example, changed):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from functools import partial
 
 from kvmha.core.in_parallel import at_once
@@ -12,8 +13,9 @@ from kvmha.observing.facts.aspects import Configuration, Crm, Overrides, Schedul
 from kvmha.observing.facts.system_look import IF_LATE, Look
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import marks as cib_marks
+from kvmha.pacemaker.cib.history import suspended_checks
 from kvmha.pacemaker.cib.marks import STOPPED
-from kvmha.pacemaker.system_cib import require_cib
+from kvmha.pacemaker.system_cib import query, require_cib
 from kvmha.pacemaker.transitions import Transition, of_simulation
 from kvmha.resources import vm_monitor
 from kvmha.resources.system_room import counted, ordinary_memory
@@ -25,6 +27,9 @@ def configuration(look: Look) -> Configuration:
     scripts = {vm.name: vm_monitor.path(look.spec, vm) for vm in look.spec.vms if vm.monitor}
     text = host.cib() if scripts else ""
     monitored = tuple(name for name, script in scripts.items() if f'"{script}"' in text)
+    if monitored and (live := query(look.runner)):
+        suspended = suspended_checks(cib.parse(live), time.time())
+        monitored = tuple(name for name in monitored if f"vm-{name}" not in suspended)
     return Configuration(monitored, counted(), ordinary_memory())
 
 
