@@ -98,6 +98,15 @@ def test_what_does_not_exist_yet_is_no_reason_and_hides_none(libvirt):
     assert "machine type 'pc-i440fx-0.3'" in refusal(libvirt, root_of(machine="pc-i440fx-0.3"))
 
 
+def test_qemu_decides_on_the_model_of_a_card(libvirt, monkeypatch):
+    models = ("virtio", "virtio-transitional", "E1000", "e1000-82540em", "e1000x", "virtio2")
+    roots = {it: root_of(CARD.format(f"<model type='{it}'/>")) for it in models}
+    assert refusals(libvirt, roots).keys() == {"e1000x", "virtio2"}
+    assert libvirt._runner.started <= 3
+    monkeypatch.setattr(libvirt, "qemu_devices", lambda _: Runner().run(["false"]))
+    assert not refusals(libvirt, roots)
+
+
 def test_real_domains_are_refused_only_if_they_cannot_be_defined(daemon):
     libvirt, undefinable = Libvirt(Runner(), daemon[0], BINDING), set()
     texts = {it.name: definable((it / "domain.xml").read_text()) for it in CASES.iterdir()}
@@ -208,6 +217,15 @@ def site(daemon, tmp_path, monkeypatch):
     site.runner.run(["virsh", "-c", site.uri, "destroy", "app1"], ok=None)
 
 
+def cd(path, **source):
+    drive = {"type": "file", "device": "cdrom", "target": {"dev": "sdf", "bus": "sata"}}
+    return {"devices": {"disks": [drive | {"source": {"file": str(path), **source}}]}}
+
+
+def card(model):
+    return {"devices": {"raw": [CARD.format(f"<model type='{model}'/>")]}}
+
+
 def usb(vendor, product):
     device = {"type": "usb", "source": {"vendor": vendor, "product": product}}
     return {"devices": {"hostdevs": [device]}}
@@ -221,6 +239,9 @@ def usb(vendor, product):
         ({"machine": "pc-q35-99.0"}, "does not support machine type"),
         ({"domain": {"cpu": {"model": "Pentium9"}}}, "CPU model Pentium9"),
         ({"domain": usb("1050", "0407")}, 'as "0x0407"'),
+        ({"domain": cd("/srv/absent.iso")}, "there is no /srv/absent.iso"),
+        ({"domain": {"os": {"kernel": "/boot/absent"}}}, "there is no /boot/absent"),
+        ({"domain": card("e1000x")}, "card model e1000x"),
     ],
 )
 def test_refused_xml_replaces_none(site, keys, reason):
@@ -236,6 +257,31 @@ def test_what_has_worked_is_not_refused(site):
     assert "1921 means 0x0781" in "".join(site.deploy(domain=usb(0x0781, 0x5567)).advice)
     assert site.deploy(machine="pc-q35-99.0", avoid=["ha-host1"])
     assert site.deploy(machine="pc-q35-99.0", vcpus=2), "no worse than before"
+
+
+def test_a_file_is_not_missing_if_it_is_optional_or_may_yet_come(site):
+    site.deploy()
+    assert site.plan(domain=cd("/srv/absent.iso", more={"startupPolicy": "optional"}))
+    disks = [{"file": name, "size": "1MiB"} for name in ("os.raw", "data.raw")]
+    assert site.plan(disks=disks, seed={"user_data": "#cloud-config"})
+    filesystems = site.data["storage"]["filesystems"]
+    filesystems.append(
+        filesystems[0] | {"name": "new", "mount": "/srv/new", "device": "/dev/mapper/new"}
+    )
+    assert site.plan(domain=cd("/srv/new/absent.iso"))
+    params = {"device": "nas:/iso", "directory": "/srv/nas", "fstype": "nfs"}
+    mount = {"id": "nas", "agent": "ocf:heartbeat:Filesystem", "params": params}
+    site.data["cib"] = {"resources": [mount]}
+    assert site.plan(domain=cd("/srv/nas/absent.iso"))
+
+
+def test_a_host_that_the_vm_avoids_judges_only_shared_files(site, tmp_path):
+    site.deploy()
+    with pytest.raises(Refused, match="there is no"):
+        site.plan(domain=cd(tmp_path / "absent.iso"), avoid=["ha-host1"])
+    assert site.plan(domain=card("newer"), avoid=["ha-host1"])
+    assert site.deploy(domain=cd("/srv/absent.iso"), avoid=["ha-host1"])
+    assert site.deploy(domain=cd("/srv/absent.iso"), vcpus=2), "no worse than before"
 
 
 def test_firmware_is_judged_once_the_packages_are_there(site):

@@ -33,6 +33,7 @@ from kvmha.vms.domain import desired_hardware, system_live, system_offers, syste
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import live as domain_live
 from kvmha.vms.domain import system_guard as guard
+from kvmha.vms.domain import system_named_files as named_files
 from kvmha.vms.domain.identity import identified
 from kvmha.vms.domain.system_contents import Minion, fill_disks, seed_texts
 from kvmha.vms.domain.tpm_migration import advice as tpm_advice
@@ -240,7 +241,10 @@ def _require_startable(
     old: domain_format.Element | None,
 ) -> None:
     system_vlans.require(runner, cluster, vm, minion.name, new)
-    if cluster.name_of_minion(minion.name) in vm.avoid:
+    node = cluster.name_of_minion(minion.name)
+    if old is not None:
+        named_files.require(cluster, vm, node, new, old)
+    if node in vm.avoid:
         new, old = guard.for_any_qemu(new), None if old is None else guard.for_any_qemu(old)
     guard.require_accepted(Libvirt(runner), new, old)
 

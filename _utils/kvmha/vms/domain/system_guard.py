@@ -52,6 +52,8 @@ def for_any_qemu(root: Element) -> Element:
         emulator.getparent().remove(emulator)
     for system in root.xpath("os/type[@machine]"):
         system.set("machine", hardware.family_of(root) or system.get("machine"))
+    for model in root.xpath("devices/interface[not(address/@type != 'pci')]/model"):
+        model.set("type", "virtio")
     return root
 
 

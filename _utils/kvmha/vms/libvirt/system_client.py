@@ -6,13 +6,14 @@ goes: by libvirt's Python binding where this Python can import it, by ``virsh`` 
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from tempfile import TemporaryDirectory
 from typing import Any, TypeVar
 
-from kvmha.core import files
+from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
@@ -196,6 +197,14 @@ class Libvirt:
     def cpu_models(self, arch: str) -> list[str]:
         """Return the CPU models that libvirt has a name for."""
         return self._ask(("cpu-models", arch), lambda it: it.getCPUModelNames(arch), str.split)
+
+    def qemu_devices(self, arch: str) -> tuple[str, set[str]]:
+        """Return the path of the default QEMU for ``arch``, and its names for devices."""
+        text = self._ask(("capabilities",), lambda it: str(it.getCapabilities()), str)
+        root = xml_text.parse(text, "the output of virsh capabilities")
+        qemu = str(root.xpath("string(guest/arch[@name=$arch]/emulator)", arch=arch))
+        listed = self._runner.run([qemu, "-device", "help"], timeout=10).stdout if qemu else ""
+        return qemu, set(re.findall(r'(?:name|alias) "([^"]+)"', listed))
 
     def conversion_errors(self, xmls: Sequence[str]) -> list[str]:
         """Return the error of ``domxml-to-native`` for each domain, with one program.

@@ -8,10 +8,13 @@ the complaint about that pool means that libvirt has accepted the rest.
 from __future__ import annotations
 
 import copy
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from os.path import realpath
 
 from lxml.builder import E
 
+from kvmha.core.errors import KvmhaError
+from kvmha.core.memo import once
 from kvmha.core.xml_text import text_of
 from kvmha.vms.domain.format import Element
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -22,6 +25,9 @@ _LOOKED_UP = (
     "devices/disk//source/@pool | devices/disk//secret/@uuid | devices/disk//secret/@usage"
     " | devices/graphics/listen/@network"
 )
+# libvirt passes all models but virtio to QEMU unchecked. Other architectures have built-in cards.
+_MODELS = "self::*[not(os/type/@arch != 'x86_64')]/devices/interface[@type!='hostdev']/model/@type"
+_VIRTIO = {"virtio", "virtio-transitional", "virtio-non-transitional"}
 
 
 def refusal(libvirt: Libvirt, root: Element) -> str:
@@ -33,19 +39,35 @@ def refusal(libvirt: Libvirt, root: Element) -> str:
 
 
 def refusals(libvirt: Libvirt, roots: Mapping[str, Element]) -> dict[str, str]:
-    """Return the reason for each of ``roots`` that libvirt refuses, with at most two programs.
+    """Return the reason for each of ``roots`` that libvirt refuses, or whose card QEMU lacks.
 
     An error counts if it comes twice, and not for an empty domain. Any other is the daemon's.
     """
     errors = libvirt.conversion_errors([_question(root) for root in roots.values()])
     doubts = {name: it for name, it in zip(roots, errors, strict=True) if it and _NOWHERE not in it}
+    accepted = {name: roots[name] for name, it in zip(roots, errors, strict=True) if _NOWHERE in it}
     pairs = [_question(root) for name in doubts for root in (_empty(roots[name]), roots[name])]
     errors = libvirt.conversion_errors(pairs)
-    return {
+    return dict(_unknown_cards(libvirt, accepted)) | {
         name: again
         for name, of_empty, again in zip(doubts, errors[::2], errors[1::2], strict=True)
         if again == doubts[name] and again != of_empty
     }
+
+
+def _unknown_cards(libvirt: Libvirt, roots: Mapping[str, Element]) -> Iterator[tuple[str, str]]:
+    """Yield name and reason. Only libvirt's default QEMU is run, never a program from an XML."""
+    models = {name: {*map(str.lower, it.xpath(_MODELS))} - _VIRTIO for name, it in roots.items()}
+    if not any(models.values()):
+        return
+    try:
+        qemu, devices = once("QEMU's devices", lambda: libvirt.qemu_devices("x86_64"))
+    except KvmhaError:
+        return
+    for name, root in roots.items():
+        unknown = ", ".join(sorted(models[name] - devices)) if devices else ""
+        if unknown and realpath(root.findtext("devices/emulator") or qemu) == realpath(qemu):
+            yield name, f"the card model {unknown} is not in the list of {qemu} -device help"
 
 
 def _question(root: Element) -> str:
