@@ -30,7 +30,9 @@ _FIRST_KEY = b"0" * 256
 _TYPING = 10  # seconds between two commands
 _CONFIRM = re.compile(r" confirm=\S+")
 # What is for people alone, or differs from run to run.
-_PROSE = re.compile(r" ?\(hint: .*\)|^\(\d.* programs?\)$|^Refused; nothing was changed\.$")
+_PROSE = re.compile(
+    r" ?\(hint: .*\)|^\([\d.]+ s(, \d+ programs?)?\)$|^Refused; nothing was changed\.$"
+)
 
 
 @dataclass

@@ -88,10 +88,11 @@ AllowanceLike = str | Disruption | Mapping[str, Any] | Allowance
 def permission(refused: Sequence[Change], command: str = DEPLOY) -> str:
     """Return what to type to permit ``refused``; nothing else, where it is known whom it hits."""
     text = narrowest(refused)
-    return (  # the names come from nodes, and the command is pasted into root's shell
-        f"allow it for one run: {command} allow={shlex.quote(text)}; or permanently, in the "
-        f"pillar under kvmha: allow: {text}"
-    )
+    # The names come from nodes, and the command is pasted into root's shell.
+    once = f"allow it for one run: {command} allow={shlex.quote(text)}"
+    if any(change.disruption is Disruption.DATA_LOSS for change in refused):
+        return once
+    return f"{once}; or permanently, in the pillar under kvmha: allow: {text}"
 
 
 def narrowest(changes: Sequence[Change]) -> str:

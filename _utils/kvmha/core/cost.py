@@ -27,7 +27,8 @@ class Cost:
 
     def text(self) -> str:
         """Return it for a person: ``0.12 s, 4 programs``."""
-        return f"{self.seconds:.2f} s, {self.programs} program{'s' * (self.programs != 1)}"
+        programs = f", {self.programs} program{'s' * (self.programs != 1)}" if self.programs else ""
+        return f"{self.seconds:.2f} s{programs}"
 
 
 def meter() -> Callable[[], Cost]:

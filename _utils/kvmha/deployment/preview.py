@@ -117,7 +117,7 @@ def text(data: Mapping[str, Any], *, details: bool = False) -> str:
 
 
 def refusal(data: Mapping[str, Any], *, details: bool = False) -> str:
-    """Return why the plan in ``data`` is refused, and the command that permits it."""
+    """Return why the plan in ``data`` is refused, and the command that permits it, if any."""
     problems = [f"  {printable.indented(problem, 2)}" for problem in data["problems"]]
     return "\n".join(
         ["Refused; nothing was changed.", *problems, *_permission(data, details=details)]
@@ -143,7 +143,8 @@ def _changes(data: Mapping[str, Any], *, details: bool) -> list[str]:
 
 def _permission(data: Mapping[str, Any], *, details: bool) -> list[str]:
     lines = _section("This needs permission:", (data if details else data["outline"])["refused"])
-    return [*lines, data["permission"]] if lines else []
+    first = "Permission alone is not enough: first correct the problems above."
+    return [*lines, first if data["problems"] else data["permission"]] if lines else []
 
 
 def _section(title: str, lines: Sequence[str]) -> list[str]:

@@ -44,7 +44,7 @@ def test_what_is_as_wanted_is_left_alone(test):
         "name": "it",
         "changes": {},
         "result": True,
-        "comment": "Already in the desired state.\na note\n(0.00 s, 0 programs)",
+        "comment": "Already in the desired state.\na note\n(0.00 s)",
         "cost": {"seconds": 0.0, "programs": 0},
         "plan": Plan((), "2", ("a note",)).to_dict(),
     }

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from kvmha.core.allowance import Allowance
-from kvmha.core.errors import Refused
+from kvmha.core.errors import Problem, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, preview
 from kvmha.deployment.cluster_plan import CLUSTER, Part
@@ -33,6 +33,18 @@ NODE = Change(
 def shown(*parts: Part, allow: str = "none", **more) -> str:
     plan = cluster_plan.joined(parts, Allowance.from_pillar(allow))
     return preview.text(preview.of_plan(plan, NAMES, **more))
+
+
+def test_a_loss_of_data_is_offered_for_one_run_only():
+    loss = replace(VM, disruption=Disruption.DATA_LOSS)
+    assert "permanently" in shown(Part({CLUSTER: Plan((NODE,))}))
+    text = shown(Part({CLUSTER: Plan((NODE, loss))}))
+    assert "for one run" in text and "permanently" not in text
+
+
+def test_no_command_is_offered_that_a_problem_would_refuse():
+    text = shown(Part({CLUSTER: Plan((NODE,))}), problems=[Problem("db1", "is in /srv/old")])
+    assert "needs permission" in text and "allow=" not in text
 
 
 def test_what_all_nodes_have_is_one_line_and_the_order_stays():

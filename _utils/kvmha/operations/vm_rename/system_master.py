@@ -26,6 +26,8 @@ def apply(
     cluster = master.cluster(None)[1]
     if not any(it.name == vm and it.former_names for it in cluster.vms):
         hint = f"set name: NEW and former_names: [OLD], then give this command NEW; see {HOW_TO}"
+        if new := next((it.name for it in cluster.vms if vm in it.former_names), ""):
+            hint = f"use the new name: salt-run kvmha.rename_vm {new} test=True"
         raise KvmhaError(f"the pillar has no VM {vm!r} with former_names", hint=hint)
     work = partial(_work, vm=vm_named(cluster, vm))
     return run(master, f"the rename of {vm}", work, allow=allow, confirm=confirm, test=test)

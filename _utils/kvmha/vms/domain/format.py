@@ -122,7 +122,7 @@ def describe(root: Element, device: str) -> str:
     if child.tag not in ("disk", "interface") and (source is None or not source.attrib):
         source = child
     if source is None:
-        return "nothing"
+        return f"type {child.get('type')}" if child.tag == "interface" else "nothing"
     return ", ".join(secrets.shown(*pair) or "" for pair in source.attrib.items())
 
 
