@@ -57,7 +57,8 @@ def test_a_monitor_counts_once_it_is_deployed(example, changed, monkeypatch):
 
 @pytest.mark.parametrize(("end", "monitored"), [(1, ["web1"]), (2**40, [])])
 def test_a_suspended_monitor_does_not_count(example, changed, monkeypatch, end, monitored):
-    live = f"""<cib><configuration/><status><node_state join="member"><transient_attributes>
+    live = f"""<cib><configuration/><status>
+    <node_state join="member" in_ccm="true" crmd="online"><transient_attributes>
     <instance_attributes><nvpair name="kvmha-unchecked-vm-web1" value="{end}"/>
     </instance_attributes></transient_attributes></node_state></status></cib>"""
     monkeypatch.setattr(system_cib, "query", lambda _: live)
