@@ -15,4 +15,4 @@ readonly SICK=kvmha-sick
 readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
-readonly HISTORY=kvmha-history
+readonly HISTORY_NOTICE=kvmha-history

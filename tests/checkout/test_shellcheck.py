@@ -53,6 +53,15 @@ def test_the_resource_agents(tmp_path):
     assert [line for script in installed for line in findings(script)] == []
 
 
+def test_no_agent_declares_a_constant_twice(tmp_path):
+    """shellcheck misses that, and bash goes on with the first value."""
+    agents.install(tmp_path)
+    for script in tmp_path.iterdir():
+        lines = re.findall(r"^readonly .*", script.read_text(), re.MULTILINE)
+        names = re.findall(r" (\w+)=", " ".join(lines))
+        assert names and {name for name in names if names.count(name) > 1} == set(), script.name
+
+
 def test_the_launcher_and_the_command(tmp_path):
     for text in desired_runtime.scripts("/opt/my salt/bin/python", ["/opt/extras"]).values():
         (tmp_path / "script").write_text(text)

@@ -8,7 +8,7 @@ import secrets
 
 import pytest
 
-from kvmha.agents.state import HISTORY
+from kvmha.agents.state import HISTORY_NOTICE
 from kvmha.history.entry import Entry
 from kvmha.history.system_exchange import Exchange, take_from_master
 from kvmha.history.system_store import Store
@@ -48,4 +48,4 @@ def test_every_host_gets_every_entry_and_the_cib_gets_none(three, tmp_path):
     exchange(406, [first, second])
     take_from_master(three.on(third), stores[third], master.latest(1))  # the others can
     exchange(406)
-    assert HISTORY not in three.run("cibadmin --query")
+    assert HISTORY_NOTICE not in three.run("cibadmin --query")

@@ -1901,7 +1901,7 @@ readonly SICK=kvmha-sick
 readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
-readonly HISTORY=kvmha-history
+readonly HISTORY_NOTICE=kvmha-history
 """
 
 SOURCES["prelude.sh"] = r"""# -- The prelude of all agents -------------------------------------------------------------------

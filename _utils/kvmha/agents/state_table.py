@@ -62,7 +62,7 @@ ENTRIES = (
           "hosts that have not seen it stay on"),
     Entry("private", f"{state.USED}RESOURCE", "used share of a filesystem",
           _WATCHER, "the DC's watcher", "Pacemaker's stop", _AGAIN),
-    Entry("private", state.HISTORY, "the extent of a host's history, and entries for other hosts",
+    Entry("private", state.HISTORY_NOTICE, "a host's extent of history, and entries for others",
           _WATCHER, "all watchers", "Pacemaker's stop", _AGAIN),
 
     Entry("file", "vms/VM.starting", "libvirt may be starting the VM",

@@ -8,14 +8,14 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from kvmha.agents.state import HISTORY
+from kvmha.agents.state import HISTORY_NOTICE
 from kvmha.core import records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.history.system_store import Batch, Store
 from kvmha.pacemaker import format_attrd as attrd
 
-_ATTRIBUTE = ("attrd_updater", "--name", HISTORY)
+_ATTRIBUTE = ("attrd_updater", "--name", HISTORY_NOTICE)
 _LINES = 256  # in an offer
 _PACKED, _UNPACKED = 8 << 10, 1 << 20  # bytes of a notice
 _SENDERS = 2  # hosts that offer the same lines: the watcher of one may be stopped
@@ -80,7 +80,7 @@ def notices(runner: Runner) -> dict[str, Notice]:
     for host, value in attrd.reports(answer.stdout).items():
         with suppress(KvmhaError, ValueError, zlib.error):
             data = zlib.decompressobj().decompress(base64.b64decode(value[2:]), _UNPACKED)
-            found[host] = records.parse(Notice, data.decode(), HISTORY)
+            found[host] = records.parse(Notice, data.decode(), HISTORY_NOTICE)
     return found
 
 
