@@ -12,8 +12,10 @@ from kvmha.vm_backup.restore import domain as restore_domain
 from kvmha.vms import system_places as places
 from kvmha.vms.cdrom import desired as cdrom
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import build, complete
+from kvmha.vms.domain.desired import Observed, build, complete
+from kvmha.vms.domain.desired_disks import FINISHED, Block, ObservedDisks
 from kvmha.vms.domain.live import live
+from kvmha.vms.install import system_by_hand as by_hand
 
 ONE, TWO = "/srv/vmstore/iso/one.iso", "/srv/vmstore/iso/two.iso"
 
@@ -115,3 +117,26 @@ def test_a_vm_does_not_leave_the_filesystem_of_its_cd(deploy, spec_of, monkeypat
     places.refuse_mistakes(spec, replace(vm, disks=(replace(vm.disks[0], filesystem="fast"),)))
     cdrom.override(root, "/srv/vmstore/db1/install.iso")  # moves with the VM
     places.refuse_mistakes(moving, vm)
+
+
+NEW, LUN = {"file": "new.qcow2", "size": "1GiB"}, {"device": "/dev/mapper/lun", "size": "1GiB"}
+
+
+@pytest.mark.parametrize(
+    ("disks", "record", "is_forced"),
+    [
+        ([NEW], "", True),
+        ([LUN], "", True),
+        ([LUN], FINISHED, False),  # only its XML was lost
+        ([NEW, LUN | {"existing": True}], "", False),
+        ([], "", False),  # its disks may be under domain
+    ],
+)
+def test_a_deployment_forces_the_cd_only_on_disks_that_it_creates(
+    spec_of, monkeypatch, disks, record, is_forced
+):
+    (spec, vm), written = spec_of(cdrom=ONE, disks=disks), []
+    monkeypatch.setattr("kvmha.core.files.write", lambda path, _: written.append(path.name))
+    observed = Observed(disks=ObservedDisks({LUN["device"]: Block(record=record)}))
+    by_hand.prepare(None, spec, vm, observed, domain.render(complete(spec, vm, None, {})))
+    assert written == [".boot-cd"] * is_forced

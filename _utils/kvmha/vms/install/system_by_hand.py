@@ -13,7 +13,7 @@ from kvmha.vms.cdrom import system_boot as cdrom_boot
 from kvmha.vms.cdrom.places import is_within, mounts
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import Observed
-from kvmha.vms.domain.desired_disks import installs
+from kvmha.vms.domain.desired_disks import block_disks, installs, unwritten
 from kvmha.vms.install.system import copy_medium, require_medium
 from kvmha.vms.schema import Vm
 from kvmha.vms.system_suspension import LONGEST_SECONDS
@@ -50,8 +50,16 @@ def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, observed: Observed, xml: 
     has_system = vm.install.is_unattended or any(it.source or it.existing for it in vm.disks[:1])
     if not is_due(vm, observed) and (has_system or not vm.cdrom or observed.xml is not None):
         return []
-    is_blank = is_due(vm, observed) or not observed.images  # else its boot order decides
+    is_blank = is_due(vm, observed) or _has_only_new_disks(
+        vm, observed
+    )  # else its boot order decides
     if is_blank and cdrom_boot.is_possible(root := domain.parse(xml)):
         cdrom_boot.request(spec, vm, root, LONGEST_SECONDS)
     cdrom_boot.suspend_checks(runner, vm)
     return cdrom_boot.advice(vm)
+
+
+def _has_only_new_disks(vm: Vm, observed: Observed) -> bool:
+    """A CD may install by itself, and so overwrite any disk that has data."""
+    are_blocks_new = unwritten(vm, observed.disks) == block_disks(vm)
+    return bool(vm.disks) and not observed.images and are_blocks_new
