@@ -65,11 +65,18 @@ class Boot:
     has_ended: bool = False
 
 
+def boots_in(text: str) -> set[str]:
+    """Return the letters of each boot in a piece of a serial log."""
+    return {letters for _, _, letters, _ in _ENTRY.findall(text) if letters}
+
+
 class Console:
     """The boots of one guest, from pieces of its serial log that may overlap."""
 
-    def __init__(self, vm: str) -> None:
+    def __init__(self, vm: str, past: Collection[str] = ()) -> None:
+        """``past`` are boots from before the watch. A host's log shows them when the VM returns."""
         self.vm = vm
+        self._past = past
         self._boots: dict[str, Boot] = {}  # by their eight letters, the oldest first
         self._reported: set[str] = set()
 
@@ -77,6 +84,11 @@ class Console:
     def latest(self) -> Boot | None:
         """The newest boot; None for a guest that has printed none."""
         return next(reversed(self._boots.values()), None)
+
+    @property
+    def boots(self) -> Collection[str]:
+        """The letters of all boots that were read."""
+        return self._boots.keys()
 
     def read(self, text: str) -> None:
         """Add a piece of the log.
@@ -90,7 +102,9 @@ class Console:
                     boot.complaints.add(complaint)
                 continue
             number = int(digits)
-            if is_boot or previous == (number - 1, letters):
+            if letters in self._past:
+                boot = None
+            elif is_boot or previous == (number - 1, letters):
                 boot = self._boots.setdefault(letters, Boot(number, number))
                 boot.acknowledged = max(boot.acknowledged, number)
             previous = number, letters

@@ -14,7 +14,7 @@ from kvmha.core.wait import eventually
 from lab.api import Lab
 from lab.errors import LabError
 from lab.shell import PATIENCE
-from tests.cluster.promises import Console, Incidents
+from tests.cluster.promises import Console, Incidents, boots_in
 
 INTERVAL = 3  # seconds. In between, the guests notice a second writer themselves.
 _PROCESSES = r"""ps -ww -o args= -C qemu-system-x86 &&
@@ -22,6 +22,7 @@ grep -sHoE "<domstatus state='\w+|/[^']+\.log'" /run/libvirt/qemu/*.xml; true"""
 # The logs are read while they grow, since a power loss takes their end. Their filesystem may
 # hang: the reader is then left behind, and its lock keeps further ones away.
 _LOGS = "timeout 5 cat <(exec flock -n /run/lab-watch tail -v -c 8000 {} 2>&- <&-); true"
+_LOCAL_LOGS = "tail -q -c 8000 /var/log/libvirt/qemu/*.log; true"
 
 
 @dataclass(frozen=True)
@@ -43,6 +44,7 @@ class Watch:
         self._resets: dict[str, int] = {}
         self._processes: dict[str, dict[str, Qemu]] = {}
         self._consoles: dict[str, Console] = {}
+        self._past: set[str] = set()
 
     @contextmanager
     def running(self) -> Iterator[Watch]:
@@ -54,6 +56,9 @@ class Watch:
                 self._look()
 
         self.take(wait=False)
+        for host in self._powered():
+            self._past |= boots_in(self._ask(host, _LOCAL_LOGS) or "")
+        self._past -= {boot for console in self._consoles.values() for boot in console.boots}
         with ThreadPoolExecutor(1) as pool:
             self._observer = pool.submit(observe)
             try:
@@ -137,7 +142,8 @@ class Watch:
         if vm_of := {qemu.log: vm for vm, qemu in processes.items() if qemu.executes and qemu.log}:
             text = self._ask(host, _LOGS.format(shlex.join(vm_of))) or ""
             for log, piece in re.findall(r"==> (\S+) <==(.*?)(?===> |\Z)", text, re.DOTALL):
-                self._consoles.setdefault(vm_of[log], Console(vm_of[log])).read(piece)
+                vm = vm_of[log]
+                self._consoles.setdefault(vm, Console(vm, self._past)).read(piece)
 
     def _ask(self, host: str, command: str) -> str | None:
         try:

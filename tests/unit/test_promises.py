@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cluster.promises import Console, Disruptions, Incidents
+from tests.cluster.promises import Console, Disruptions, Incidents, boots_in
 
 A, B = "gkknmcmb", "hkbmpoia"
 STOPPED = "db1 stopped or rebooted unannounced"
@@ -50,6 +50,13 @@ def test_one_lost_write_is_seen_although_the_log_has_lost_it_too(console):
     lost = f"db1 lost acknowledged writes: boot {B} found 8 of 9"
     assert broken(console, log, vms=["*"]) == [lost]
     assert broken(console, log) == []
+
+
+@pytest.mark.parametrize("is_known", [True, False])
+def test_the_old_log_of_a_host_to_which_the_vm_returns_is_no_loss_of_writes(is_known):
+    old = boot(B, 0, 3)
+    console = Console("db1", boots_in(old) if is_known else ())
+    assert bool(broken(console, boot(A, 3, 9), old + boot(A, 3, 11)[-40:])) != is_known
 
 
 def test_a_revert_may_lose_writes(console):
