@@ -13,19 +13,25 @@ from kvmha.schema.fields import Meta, class_of, fields_of
 _BESIDE = "kvmha_"  # what stands beside the key kvmha is called so: kvmha_secrets
 _SLIP = 0.85  # likeness of words that differ by one letter: link and links, tokn and token
 _COMMON = 4  # a key at more places than this, such as timeout, says too little to name one far away
+# The words of Proxmox, Open vSwitch and network scripts for our keys.
+_SYNONYMS = {
+    "vlan": ("tag", "tags", "vid", "pvid", "vlan_id", "vlan_tag"),
+    "mac": ("hwaddr", "lladdr", "macaddr", "macaddress", "mac_address"),
+}
 
 
 def hint(key: str, names: Sequence[str], place: str, root: type) -> tuple[str, str]:
     """Return the next step for ``key``, unknown at ``place``, and the name it was meant for.
 
     ``names`` are the keys that the place has, ``root`` is the class of the whole document. A slip
-    of the pen is looked for first, then the same word elsewhere, then a word that is a bit alike.
-    The second value is empty where the key was not meant for this place.
+    of the pen or a synonym is looked for first, then the same word elsewhere, then a word that is
+    a bit alike. The second value is empty where the key was not meant for this place.
     """
     normalized = key.lower().replace("-", "_")
     if normalized.startswith(_BESIDE):
         return f"move it out of kvmha: {key} is a top-level pillar key", ""
     close = difflib.get_close_matches(normalized, names, n=1, cutoff=_SLIP)
+    close += [name for name in names if normalized in _SYNONYMS.get(name, ())]
     if not close:
         if elsewhere := _nearest_place(normalized, place, root):
             return _way_to(elsewhere, place), ""
