@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
@@ -17,6 +18,8 @@ from kvmha.spec.cluster import ClusterSpec
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3000, 4000
+# Agents of management boards, which share the power supply of their host.
+_BOARD = re.compile(r"[_/](ipmi|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)")
 _KEYS = {  # that the time depends on, by kind
     "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
     NODE: ("",),
@@ -29,8 +32,12 @@ _KEYS = {  # that the time depends on, by kind
 class FailoverTime:
     """The ``seconds`` until a VM has started elsewhere, and their parts, for the slowest node.
 
-    ``devices`` are tried first. ``delays`` is the most that fencing is held back on purpose.
-    ``fallback`` replaces ``seconds`` if ``devices`` time out; it is None without a second level.
+    ``devices`` fence the node. ``delays`` is the most that fencing is held back on purpose.
+    ``fallback`` replaces ``seconds`` if ``devices`` time out; it is None without a further level.
+
+    ``boards`` are tried first, but have lost power with the node: they fail within ``timeout``.
+    ``with_power`` replaces ``seconds`` if they keep their power. ``needs_power`` is True if only
+    boards can fence the node: all figures then assume that they have power.
     """
 
     seconds: int
@@ -40,22 +47,41 @@ class FailoverTime:
     start: int
     devices: str
     fallback: int | None
+    boards: str = ""
+    timeout: int = 0
+    with_power: int | None = None
+    needs_power: bool = False
 
     def text(self) -> str:
         """Return it as one line."""
+        title = "Expected failover after a power loss:"
+        about = "up to" if self.delays else "about"
         delays = f"delays {self.delays}, " if self.delays else ""
-        text = (
-            f"Expected failover after a power loss: {'up to' if self.delays else 'about'}"
-            f" {self.seconds} s (detection {self.detection}, {delays}fencing by {self.devices}"
-            f" {self.fencing}, start {self.start}), plus the guest's boot"
+        timeout = f"timeout of {self.boards} {self.timeout}, " if self.boards else ""
+        time = (
+            f"{'up to' if self.boards else about} {self.seconds} s (detection {self.detection},"
+            f" {delays}{timeout}fencing by {self.devices} {self.fencing}, start {self.start}),"
+            " plus the guest's boot"
         )
-        return f"{text}; up to {self.fallback} s if {self.devices} fails" if self.fallback else text
+        if self.needs_power:
+            return f"{title} none while {self.devices} has no power; after a crash: {time}"
+        cases = [f"{title} {time}"]
+        if self.boards:
+            cases.append(f"{about} {self.with_power} s with power for {self.boards}")
+        if self.fallback:
+            cases.append(f"up to {self.fallback} s if {self.devices} fails")
+        return "; ".join(cases)
 
 
 def expected(spec: ClusterSpec) -> FailoverTime | None:
     """Return the failover time of ``spec``; None if the pillar has no fence device."""
     times = filter(None, (_of_node(spec, node.name) for node in spec.nodes))
-    return max(times, key=lambda time: time.seconds, default=None)
+    return max(times, key=lambda time: (time.needs_power, time.seconds), default=None)
+
+
+def boards(spec: ClusterSpec) -> list[str]:
+    """Return the fence devices that lose power with their host."""
+    return [device.name for device in spec.fencing.devices if _BOARD.search(device.agent)]
 
 
 def levels_of(spec: ClusterSpec, node: str) -> list[tuple[str, ...]]:
@@ -93,23 +119,38 @@ def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
         costs[SBD] = (times.delay_max, times.msgwait or times.watchdog_fencing)
     if not costs:
         return None
-    levels = levels_of(spec, node)
-    # Without levels, Pacemaker may choose any device.
-    first, *others = levels or [(max(costs, key=lambda name: sum(costs[name])),)]
+    dead = set(boards(spec))
+    # Without levels, Pacemaker may try the devices in any order. This is the slowest.
+    slowest = sorted(costs, key=lambda name: (name not in dead, -sum(costs[name])))
+    declared = levels_of(spec, node)
+    levels = declared or [(name,) for name in slowest]
+    working = [index for index, level in enumerate(levels) if dead.isdisjoint(level)]
+    used, *spare = working or range(len(levels))
 
-    def total(devices: Sequence[str], part: int) -> int:
-        return whole_seconds(sum(costs[name][part] for name in devices if name in costs))
+    def total(some_levels: Sequence[Sequence[str]], part: int) -> int:
+        names = (name for level in some_levels for name in level if name in costs)
+        return whole_seconds(sum(costs[name][part] for name in names))
 
     detection, start = whole_seconds(times.token + times.consensus), whole_seconds(_START)
-    delays = total(first, 0) + whole_seconds(times.priority_delay)
-    rest = detection + delays + start
-    second = total(others[0], 0) + total(others[0], 1) if others else None
+    timeout = whole_seconds(times.stonith_timeout)
+
+    def delays(index: int) -> int:
+        return total(levels[: index + 1], 0) + whole_seconds(times.priority_delay)
+
+    def seconds(index: int) -> int:
+        """Return the time if the level at ``index`` succeeds, after all earlier ones timed out."""
+        return detection + delays(index) + index * timeout + total([levels[index]], 1) + start
+
     return FailoverTime(
-        seconds=rest + total(first, 1),
+        seconds=seconds(used),
         detection=detection,
-        delays=delays,
-        fencing=total(first, 1),
+        delays=delays(used),
+        fencing=total([levels[used]], 1),
         start=start,
-        devices=" and ".join(first),
-        fallback=second and rest + whole_seconds(times.stonith_timeout) + second,
+        devices=" and ".join(levels[used]),
+        fallback=seconds(spare[0]) if spare and declared else None,
+        boards=" and ".join(name for level in levels[:used] for name in level if name in dead),
+        timeout=used * timeout,
+        with_power=seconds(0) if used else None,
+        needs_power=not working,
     )

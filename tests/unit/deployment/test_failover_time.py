@@ -43,14 +43,39 @@ def fast(example):
 def test_a_power_device_first_takes_what_the_manual_says(fast):
     text, pillar = fast
     time = failover_time.expected(load(pillar))
-    assert time.text() in text and time.seconds <= 15
+    assert time.text() in text and time.with_power <= 15
+
+
+def test_a_board_without_power_times_out_before_the_next_level(fast):
+    time = failover_time.expected(load(fast[1]))
+    assert (time.seconds, time.devices, time.fallback) == (105, "sbd", None)
+    assert "power loss: up to 105 s" in time.text()
+
+
+def test_a_power_switch_does_not_lose_power_with_its_host(fast):
+    _, pillar = fast
+    for device in pillar["fencing"]["devices"]:
+        device["agent"] = "fence_apc_snmp"
+    time = failover_time.expected(load(pillar))
+    assert (time.seconds, time.fallback) == (13, 105)
+
+
+def test_a_board_is_no_fallback_after_a_power_loss(example):
+    assert failover_time.expected(load(example("small_site"))).fallback is None
+
+
+def test_boards_alone_promise_no_failover_after_a_power_loss(fast):
+    _, pillar = fast
+    del pillar["fencing"]["sbd"], pillar["fencing"]["levels"]
+    assert "power loss: none" in failover_time.expected(load(pillar)).text()
 
 
 @pytest.mark.parametrize("levels", [slice(0), slice(1, None)], ids=["no levels", "one node less"])
 def test_the_slowest_device_and_node_count(fast, levels):
     _, pillar = fast
     pillar["fencing"]["levels"] = pillar["fencing"]["levels"][levels]
-    assert failover_time.expected(load(pillar)).devices == "sbd"
+    time = failover_time.expected(load(pillar))
+    assert (time.seconds, time.devices) == (105, "sbd")
 
 
 @pytest.mark.parametrize(
