@@ -6,8 +6,9 @@ import re
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.core.values import duration
+from kvmha.core.values import duration, rounded_size, size
 from kvmha.corosync.warnings import fencing_loop
+from kvmha.resources import placement
 from kvmha.resources.overlay import flatten
 from kvmha.resources.rules.objects import value_of
 from kvmha.schema.kinds import usual_time
@@ -32,7 +33,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
     checks = (
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
-        *(fencing_loop, path_warnings, _backups, _drbd, implied_pins),
+        *(fencing_loop, path_warnings, _backups, _drbd, implied_pins, _too_large),
     )
     return [problem for check in checks for problem in check(spec)]
 
@@ -50,6 +51,27 @@ def implied_pins(spec: ClusterSpec) -> Iterator[Problem]:
             message = f"only '{host}' is left for '{vm.name}', so it has no failover"
             hint = f"shorten avoid, or replace it with pinned_to: {host}"
             yield Problem(f"vms[{index}].avoid", message, hint, "PLACEMENT_TOO_NARROW")
+
+
+def _too_large(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn of a VM that fits no host. With a placement strategy, ``vms_fit_a_node`` refuses it."""
+    for index, vm in enumerate(spec.vms):
+        hosts = [node for node in spec.nodes if node.name not in vm.avoid]
+        sizes = [node.capacity.memory for node in hosts if node.capacity]
+        if not sizes or len(sizes) < len(hosts):
+            continue
+        if vm.memory > max(sizes):
+            need = size(vm.memory)
+        elif placement.is_measured_if_new(spec) and placement.need(spec, vm) > max(sizes):
+            need = f"{rounded_size(placement.need(spec, vm))} with QEMU's overhead"
+        else:
+            continue
+        message = (
+            f"'{vm.name}' cannot start: it needs {need}, but the largest host it may run on "
+            f"offers {size(max(sizes))}"
+        )
+        hint = "reduce the VM's size, or raise nodes[].capacity"
+        yield Problem(f"vms[{index}].memory", message, hint, "VM_TOO_LARGE")
 
 
 def _names(spec: ClusterSpec) -> Iterator[Problem]:
