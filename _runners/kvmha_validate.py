@@ -55,9 +55,10 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
             findings = pillar.rendered_findings(*rendered_in_memory(__opts__, minion), _grains)
     except KvmhaError as error:
         findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
-    answer = system_check.answer(findings)
+    is_text = is_for_people(__opts__, "validate_pillar")
+    answer = system_check.answer(findings, is_short=is_text)
     status = exit_status(__context__, answer["valid"])
-    if not is_for_people(__opts__, "validate_pillar"):
+    if not is_text:
         return answer
     return status | {"text": system_check.text(answer)}
 

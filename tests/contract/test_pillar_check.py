@@ -13,6 +13,7 @@ import yaml
 from salt.utils import dictupdate
 from salt.utils.yamlloader import SaltYamlSafeLoader
 
+from kvmha.cli.system_main import main
 from kvmha.first_pillar.system_check import check_files, text
 from kvmha.pillar import load, merging
 from kvmha.pillar.format_yaml import PillarLoader
@@ -38,7 +39,7 @@ def check(tmp_path, monkeypatch):
     def run(**files):
         for name, content in files.items():
             Path(name).write_text(content)
-        return check_files(list(files))
+        return check_files(list(files), is_short=True)
 
     return run
 
@@ -122,7 +123,29 @@ def test_300_vms_fit_on_a_screen(check):
     answer = check(a=SITE + more)
     lines = text(answer).splitlines()
     assert len(answer["assessments"]["a"]["cannot_migrate"]) == 295
-    assert len(lines) <= 30 and max(map(len, lines)) < 150
+    assert len(lines) <= 31 and max(map(len, lines)) < 150
+
+
+def test_json_names_every_vm(tmp_path, capsys):
+    more = "".join(f"    - {{name: v{n}, memory: 1GiB}}\n" for n in range(9))
+    (file := tmp_path / "site.sls").write_text(SITE + more)
+    assert main(["check", str(file), "--json"]) == 0
+    printed = capsys.readouterr().out
+    assert "v7, v8: no health check" in printed and not re.search(r"\d more", printed)
+    assert main(["check", str(file)]) == 0
+    assert "and 6 more: no health check" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("memory", ["64GiB", "56GiB", "64GiB\n      stopped: true"])
+def test_a_vm_that_fits_no_host_is_a_warning(check, memory):
+    (warning,) = check(a=SITE.replace("24GiB", memory))["warnings"]
+    assert " vms[2].memory: " in warning and warning.endswith("[VM_TOO_LARGE]")
+
+
+def test_a_host_of_unknown_size_may_fit_any_vm(check):
+    site = SITE.replace("24GiB", "64GiB").replace(", capacity: {memory: 56GiB}", "", 1)
+    assert check(a=site)["warnings"] == []
+    assert check(a=site.replace("vcpus: 8", "pinned_to: elm"))["warnings"]
 
 
 def test_cores_and_a_bare_memory_size_are_read_as_meant(check):

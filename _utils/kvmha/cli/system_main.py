@@ -109,7 +109,7 @@ def _check(options: argparse.Namespace) -> int:
     except ModuleNotFoundError as error:
         hint = "install kvmha with pip, which adds lxml and PyYAML"
         raise KvmhaError(f"{sys.executable} has no module {error.name}", hint=hint) from None
-    answer = check_files(options.files)
+    answer = check_files(options.files, is_short=not options.out)
     sys.stdout.write(f"{json.dumps(answer, indent=4) if options.out else text(answer)}\n")
     return int(answer["retcode"])
 

@@ -6,7 +6,7 @@ many VMs it concerns.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from kvmha.core import printable
@@ -26,7 +26,19 @@ from kvmha.vms.schema import Vm
 
 _SURVIVES, _FAILS = "Survives", "Does not survive"
 _SINGLE, _UNKNOWN = "Single points of failure", "Not known from the pillar"
-_Verdicts = Iterator[tuple[str, str]]
+_NAMES_IN_A_SHORT_LINE = 4
+
+
+@dataclass(frozen=True)
+class _Finding:
+    """A line in a ``section``. The ``names`` take the place of ``{}`` in the ``text``."""
+
+    section: str
+    text: str
+    names: Sequence[str] = ()
+
+
+_Findings = Iterator[_Finding]
 
 
 @dataclass(frozen=True)
@@ -51,27 +63,29 @@ class Assessment:
             _SURVIVES: self.survives,
             _FAILS: self.does_not_survive,
             _SINGLE: self.single_points,
-            "Cannot migrate live": [f"{_some(vms)}: {why}" for why, vms in by_reason.items()],
+            "Cannot migrate live": [
+                f"{_listed(vms, is_short=True)}: {why}" for why, vms in by_reason.items()
+            ],
             _UNKNOWN: self.unknown,
         }
         blocks = ("\n  ".join([f"{title}:", *lines]) for title, lines in sections.items() if lines)
         return "\n".join(filter(None, (self.summary, self.failover, *blocks)))
 
 
-def assess(spec: ClusterSpec) -> Assessment:
-    """Return the assessment of ``spec``."""
+def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
+    """Return the assessment of ``spec``. If it ``is_short``, a line has only its first names."""
     has_peers = len(spec.nodes) > 1
     subjects = (_hosts, _fencing, _links, _evacuation) if has_peers else (_only_host,)
     lines: dict[str, list[str]] = {_SURVIVES: [], _FAILS: [], _SINGLE: [], _UNKNOWN: []}
     for subject in (*subjects, _storage, _paths, _guests, _rest):
-        for verdict, line in subject(spec):
-            lines[verdict].append(line)
+        for finding in subject(spec):
+            names = _listed(finding.names, is_short=is_short)
+            lines[finding.section].append(finding.text.replace("{}", names))
     time = failover_time.expected(spec) if has_peers else None
-    proviso = ", if the board keeps its power" if _fenced_by_board_only(spec) else ""
     return Assessment(
-        summary=_summary(spec),
-        failover=f"{time.text()}{proviso}" if time else "",
-        failover_seconds=time.seconds if time else None,
+        summary=_summary(spec, is_short=is_short),
+        failover=time.text() if time else "",
+        failover_seconds=time.seconds if time and not time.needs_power else None,
         survives=lines[_SURVIVES],
         does_not_survive=lines[_FAILS],
         single_points=lines[_SINGLE],
@@ -84,126 +98,169 @@ def assess(spec: ClusterSpec) -> Assessment:
     )
 
 
-def _summary(spec: ClusterSpec) -> str:
-    filesystems = _some(f"{it.name} ({it.type})" for it in spec.storage.filesystems)
+def _summary(spec: ClusterSpec, *, is_short: bool) -> str:
+    names = [f"{it.name} ({it.type})" for it in spec.storage.filesystems]
+    filesystems = _listed(names, is_short=is_short)
     parts = (_counted(len(spec.nodes), "host"), _counted(len(spec.vms), "VM"), filesystems)
     return f"Cluster {spec.cluster.name}: {', '.join(filter(None, parts))}"
 
 
-def _only_host(spec: ClusterSpec) -> _Verdicts:
-    yield _SINGLE, f"{spec.nodes[0].name}, the only host"
+def _only_host(spec: ClusterSpec) -> _Findings:
+    yield _Finding(_SINGLE, f"{spec.nodes[0].name}, the only host")
+    if names := host_loss.without_room(spec, _running(spec)):
+        yield _Finding(_FAILS, "a restart of {}: the host may lack the memory", names)
 
 
-def _hosts(spec: ClusterSpec) -> _Verdicts:
+def _hosts(spec: ClusterSpec) -> _Findings:
     rules = quorum.rules_of(spec)
-    count, stranded = host_loss.tolerated(rules), list(_stranded(spec, _running(spec)))
+    count = host_loss.tolerated(rules)
     if rules.policy == "ignore" or failover_time.expected(spec) is None:
-        yield _UNKNOWN, "whether VMs survive their host: cib decides on fencing or quorum"
+        yield _Finding(_UNKNOWN, "whether VMs survive their host: cib decides on fencing or quorum")
     elif count:
-        but = ", except as listed below" if stranded or _fenced_by_board_only(spec) else ""
-        more = f"; quorum holds without any {count}" if count > 1 else ""
-        yield _SURVIVES, f"the loss of any one host: its VMs restart elsewhere{but}{more}"
+        yield _one_host(spec, count)
         if count + 1 < len(spec.nodes):
-            yield _FAILS, f"the loss of {count + 1} hosts at once: the rest can lose quorum"
+            text = f"the loss of {count + 1} hosts at once: the rest can lose quorum"
+            yield _Finding(_FAILS, text)
     else:
-        vital = (name for name in rules.votes if not host_loss.keeps_quorum(rules, [name]))
-        yield _SINGLE, f"{_some(vital)}: without it, the other hosts have no quorum"
-    yield from stranded
+        vital = [name for name in rules.votes if not host_loss.keeps_quorum(rules, [name])]
+        yield _Finding(_SINGLE, "{}: without it, the other hosts have no quorum", vital)
+    yield from _stranded(spec)
     if spec.vms and not all(node.capacity for node in spec.nodes):
-        yield _UNKNOWN, "whether the other hosts have the memory for a failover"
-    if "services" not in spec.as_found:
+        yield _Finding(_UNKNOWN, "whether the other hosts have the memory for a failover")
+    cramped = host_loss.without_room(spec, _running(spec))
+    if "services" not in spec.as_found and not _are_all(spec, cramped):
         hosts = "all hosts" if rules.wait_for_all else "enough hosts for quorum"
-        yield _SURVIVES, f"a blackout: the VMs start when {hosts} are back"
+        but = ", except {}" if cramped else ""
+        yield _Finding(_SURVIVES, f"a blackout: the VMs start when {hosts} are back{but}", cramped)
 
 
-def _stranded(spec: ClusterSpec, vms: Sequence[Vm]) -> _Verdicts:
+def _one_host(spec: ClusterSpec, tolerated: int) -> _Finding:
+    """Return the verdict on the loss of one host, where quorum survives it."""
+    exceptions = _stranded_vms(spec)
+    if _are_all(spec, exceptions):
+        return _Finding(_FAILS, "the loss of a host: no VM is sure to restart elsewhere")
+    event = "the loss of any one host"
+    if _fenced_by_board_only(spec):
+        event = "a crash of any one host that keeps its power"
+    but = ", except {}" if exceptions else ""
+    more = f"; quorum holds without any {tolerated}" if tolerated > 1 else ""
+    return _Finding(_SURVIVES, f"{event}: its VMs restart elsewhere{but}{more}", exceptions)
+
+
+def _stranded(spec: ClusterSpec) -> _Findings:
+    """Yield the reasons why VMs may not restart on another host."""
+    vms = _running(spec)
     if confined := host_loss.confined(spec, vms):
-        yield _SINGLE, f"the host of {_some(confined)}: no other host is allowed"
-    if names := _some(host_loss.crowded(spec, vms)):
-        yield _FAILS, f"the loss of the host of {names}: strictly apart, without a spare host"
-    if names := _some(it for it in host_loss.without_memory(spec, vms) if it not in confined):
-        yield _FAILS, f"the loss of a host, for {names}: the other hosts may lack the memory"
+        yield _Finding(_SINGLE, "the host of {}: no other host is allowed", confined)
+    if names := list(host_loss.crowded(spec, vms)):
+        text = "the loss of the host of {}: strictly apart, without a spare host"
+        yield _Finding(_FAILS, text, names)
+    if cramped := host_loss.without_room(spec, vms):
+        text = "a restart of {}: the memory may not suffice even with all hosts"
+        yield _Finding(_FAILS, text, cramped)
+    if names := [it for it in host_loss.without_memory(spec, vms) if it not in confined + cramped]:
+        text = "the loss of a host, for {}: the other hosts may lack the memory"
+        yield _Finding(_FAILS, text, names)
+
+
+def _stranded_vms(spec: ClusterSpec) -> list[str]:
+    return [name for finding in _stranded(spec) for name in finding.names]
+
+
+def _are_all(spec: ClusterSpec, names: Sequence[str]) -> bool:
+    """Return True if there are ``names``, and they include every VM that should run."""
+    return bool(names) and {vm.name for vm in _running(spec)} <= set(names)
 
 
 def _fenced_by_board_only(spec: ClusterSpec) -> list[str]:
-    return host_loss.unfenceable(spec, host_loss.boards(spec))
+    return host_loss.unfenceable(spec, failover_time.boards(spec))
 
 
-def _fencing(spec: ClusterSpec) -> _Verdicts:
+def _fencing(spec: ClusterSpec) -> _Findings:
     fencing, disks = spec.fencing, len(spec.fencing.disks)
-    if hosts := _some(_fenced_by_board_only(spec)):
-        yield _SINGLE, f"the power of {hosts}: a board without power cannot fence, so the VMs wait"
+    if hosts := _fenced_by_board_only(spec):
+        text = "the power of {}: a board without power cannot fence, so the VMs wait"
+        yield _Finding(_SINGLE, text, hosts)
     vital = [it.name for it in fencing.devices if host_loss.unfenceable(spec, [it.name])]
     if disks and fencing.level(disks - 1) == LOST and host_loss.unfenceable(spec, [SBD]):
         vital.append("the SBD disk" if disks == 1 else "either SBD disk")
     if vital:
-        device = vital[0] if len(vital) == 1 else f"its fence device ({_some(vital)})"
-        yield _FAILS, f"the loss of a host while {device} is down: it cannot be fenced"
+        device = "{}" if len(vital) == 1 else "its fence device ({})"
+        text = f"the loss of a host while {device} is down: it cannot be fenced"
+        yield _Finding(_FAILS, text, vital)
     if disks == 1 and timeouts.disk_loss_resets(spec):
-        yield _SINGLE, "the SBD disk: its loss resets all hosts"
+        yield _Finding(_SINGLE, "the SBD disk: its loss resets all hosts")
     if spec.corosync.quorum.device.model and len(spec.nodes) == 2:
-        yield _FAILS, "the loss of a host while the qdevice is down: the other has no quorum"
+        text = "the loss of a host while the qdevice is down: the other has no quorum"
+        yield _Finding(_FAILS, text)
 
 
-def _links(spec: ClusterSpec) -> _Verdicts:
+def _links(spec: ClusterSpec) -> _Findings:
     storage = spec.storage
     if any(single_link(spec)):
-        yield _SINGLE, "the cluster's only link, unless it is a bond across two switches"
+        yield _Finding(_SINGLE, "the cluster's only link, unless it is a bond across two switches")
     elif storage.ocfs2_stack == "o2cb" or (storage.uses_dlm and storage.dlm_protocol == "tcp"):
-        yield _SINGLE, "the link of the storage's lock manager, which uses only one"
+        yield _Finding(_SINGLE, "the link of the storage's lock manager, which uses only one")
     elif storage.uses_dlm and storage.dlm_protocol == "auto":
-        yield _SURVIVES, "the loss of one cluster link, if DLM uses SCTP (a new cluster's default)"
+        text = "the loss of one cluster link, if DLM uses SCTP (a new cluster's default)"
+        yield _Finding(_SURVIVES, text)
     else:
-        yield _SURVIVES, "the loss of one cluster link"
+        yield _Finding(_SURVIVES, "the loss of one cluster link")
 
 
-def _evacuation(spec: ClusterSpec) -> _Verdicts:
+def _evacuation(spec: ClusterSpec) -> _Findings:
+    can_move = not _are_all(spec, _stranded_vms(spec))
     if storage_watch.watched(spec):
         if not timeouts.derive(spec).storage_loss:
-            yield _FAILS, "one host's loss of its storage: storage.failover is disabled"
-        elif host_loss.tolerated(quorum.rules_of(spec)):
-            yield _SURVIVES, "one host's loss of its storage: VMs restart where placement allows"
+            yield _Finding(_FAILS, "one host's loss of its storage: storage.failover is disabled")
+        elif can_move and host_loss.tolerated(quorum.rules_of(spec)):
+            text = "one host's loss of its storage: VMs restart where placement allows"
+            yield _Finding(_SURVIVES, text)
     if uplink_watch.constraints(spec, ()):
-        yield _SURVIVES, "one host's loss of an uplink: VMs move where placement allows"
+        if can_move:
+            text = "one host's loss of an uplink: VMs move where placement allows"
+            yield _Finding(_SURVIVES, text)
     elif uplink_watch.resources(spec):
-        yield _FAILS, "one host's loss of an uplink: libvirt.uplink_timeout is 0s"
+        yield _Finding(_FAILS, "one host's loss of an uplink: libvirt.uplink_timeout is 0s")
 
 
-def _storage(spec: ClusterSpec) -> _Verdicts:
-    if names := _some(it.name.partition("-")[2] for it in storage_watch.watched(spec)):
-        yield _SINGLE, f"the storage behind {names}: kvmha does not replicate it"
-    if names := _some(vm.name for vm in spec.vms if not schedule.policy(spec, vm.name).every):
-        yield _FAILS, f"a loss of data in {names}: no scheduled backup"
+def _storage(spec: ClusterSpec) -> _Findings:
+    if names := [it.name.partition("-")[2] for it in storage_watch.watched(spec)]:
+        yield _Finding(_SINGLE, "the storage behind {}: kvmha does not replicate it", names)
+    if names := [vm.name for vm in spec.vms if not schedule.policy(spec, vm.name).every]:
+        yield _Finding(_FAILS, "a loss of data in {}: no scheduled backup", names)
     if filesystem := filesystem_with_backups(spec):
-        yield _FAILS, f"a loss of data on {filesystem.name}: it holds the backups"
+        yield _Finding(_FAILS, f"a loss of data on {filesystem.name}: it holds the backups")
 
 
-def _paths(spec: ClusterSpec) -> _Verdicts:
+def _paths(spec: ClusterSpec) -> _Findings:
     targets, has_multipath = spec.storage.iscsi.targets, spec.storage.multipath.used
-    if names := _some(it.iqn for it in targets if len(it.portals) == 1 or not has_multipath):
-        yield _SINGLE, f"the path to {names}: one portal, or no multipath in the pillar"
+    if names := [it.iqn for it in targets if len(it.portals) == 1 or not has_multipath]:
+        yield _Finding(_SINGLE, "the path to {}: one portal, or no multipath in the pillar", names)
     elif targets:
         seconds = timeouts.path_failover(spec) // 1000
-        yield _SURVIVES, f"the loss of one iSCSI path: I/O waits up to {seconds} s"
+        yield _Finding(_SURVIVES, f"the loss of one iSCSI path: I/O waits up to {seconds} s")
 
 
-def _guests(spec: ClusterSpec) -> _Verdicts:
-    if names := _some(vm.name for vm in _running(spec) if vm.monitor):
-        yield _SURVIVES, f"a hung guest in {names}: its health check restarts it"
-    if names := _some(vm.name for vm in _running(spec) if not (vm.monitor or vm.watchdog)):
-        yield _FAILS, f"a hung guest in {names}: no health check"
+def _guests(spec: ClusterSpec) -> _Findings:
+    if names := [vm.name for vm in _running(spec) if vm.monitor]:
+        yield _Finding(_SURVIVES, "a hung guest in {}: its health check restarts it", names)
+    if names := [vm.name for vm in _running(spec) if not (vm.monitor or vm.watchdog)]:
+        yield _Finding(_FAILS, "a hung guest in {}: no health check", names)
 
 
-def _rest(spec: ClusterSpec) -> _Verdicts:
-    yield _SURVIVES, "the loss of the Salt master"
-    if names := _some(vm.name for vm in spec.vms if _depends_on_hosts(spec, vm)):
-        yield _UNKNOWN, f"whether {names} can migrate: a TPM must be created with {TPM_NEEDS}"
+def _rest(spec: ClusterSpec) -> _Findings:
+    yield _Finding(_SURVIVES, "the loss of the Salt master")
+    if names := [vm.name for vm in spec.vms if _depends_on_hosts(spec, vm)]:
+        text = "whether {} can migrate: a TPM must be created with " + TPM_NEEDS
+        yield _Finding(_UNKNOWN, text, names)
     if spec.moves:
-        yield _UNKNOWN, "whether the hosts' CPUs, versions and SELinux allow each migration"
+        text = "whether the hosts' CPUs, versions and SELinux allow each migration"
+        yield _Finding(_UNKNOWN, text)
     if spec.as_found or spec.cib.resources or spec.cib.constraints or spec.cib.properties:
-        yield _UNKNOWN, "how cib and as_found change these findings"
-    yield _UNKNOWN, "whether the hosts have these devices, secrets and filesystem types"
-    yield _UNKNOWN, "which parts share a switch or a power feed"
+        yield _Finding(_UNKNOWN, "how cib and as_found change these findings")
+    yield _Finding(_UNKNOWN, "whether the hosts have these devices, secrets and filesystem types")
+    yield _Finding(_UNKNOWN, "which parts share a switch or a power feed")
 
 
 def _depends_on_hosts(spec: ClusterSpec, vm: Vm) -> bool:
@@ -214,8 +271,9 @@ def _running(spec: ClusterSpec) -> list[Vm]:
     return [vm for vm in spec.vms if not vm.stopped]
 
 
-def _some(names: Iterable[str]) -> str:
-    return printable.some(list(dict.fromkeys(names)), 4)
+def _listed(names: Sequence[str], *, is_short: bool) -> str:
+    distinct = list(dict.fromkeys(names))
+    return printable.some(distinct, _NAMES_IN_A_SHORT_LINE if is_short else len(distinct))
 
 
 def _counted(count: int, noun: str) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+import sys
 from collections.abc import Collection, Iterator, Sequence
 
 from kvmha.corosync import quorum
@@ -11,9 +11,6 @@ from kvmha.fencing.schema import SBD
 from kvmha.observing.problems.capacity import unplaced
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.schema import Vm
-
-# Agents of management boards, which share the power supply of their host.
-_BOARD = re.compile(r"[_/](ipmi|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)")
 
 
 def keeps_quorum(rules: quorum.Rules, lost: Collection[str]) -> bool:
@@ -48,11 +45,6 @@ def unfenceable(spec: ClusterSpec, failed: Collection[str]) -> list[str]:
     return hosts
 
 
-def boards(spec: ClusterSpec) -> list[str]:
-    """Return the fence devices that lose power with their host."""
-    return [device.name for device in spec.fencing.devices if _BOARD.search(device.agent)]
-
-
 def confined(spec: ClusterSpec, vms: Sequence[Vm]) -> list[str]:
     """Return the VMs with only one possible host, also because they must stay with other VMs."""
     hosts = {vm.name: _hosts(spec, vm) for vm in vms}
@@ -83,6 +75,13 @@ def without_memory(spec: ClusterSpec, vms: Sequence[Vm]) -> list[str]:
         return []
     remaining = ({name: room[name] for name in room if name != lost} for lost in room)
     return sorted({vm.name for rest in remaining for vm in unplaced(spec, vms, rest)})
+
+
+def without_room(spec: ClusterSpec, vms: Sequence[Vm]) -> list[str]:
+    """Return the VMs that may not fit with all hosts up. A host without a capacity fits any VM."""
+    room = {node.name: sys.maxsize for node in spec.nodes if not node.capacity}
+    room |= {node.name: node.capacity.memory for node in spec.nodes if node.capacity}
+    return sorted(vm.name for vm in unplaced(spec, vms, room))
 
 
 def _hosts(spec: ClusterSpec, vm: Vm) -> set[str]:

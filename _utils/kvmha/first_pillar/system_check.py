@@ -14,13 +14,16 @@ from kvmha.pillar.format_yaml import PillarLoader
 _WARNINGS_OF_A_KIND = 3
 
 
-def check_files(paths: Sequence[str]) -> dict[str, Any]:
+def check_files(paths: Sequence[str], *, is_short: bool = False) -> dict[str, Any]:
     """Return the ``answer`` for pillar files, without any knowledge of the hosts."""
-    return answer(pillar.findings(paths, PillarLoader, lambda _minions: {}))
+    return answer(pillar.findings(paths, PillarLoader, lambda _minions: {}), is_short=is_short)
 
 
-def answer(findings: pillar.Findings) -> dict[str, Any]:
-    """Return ``findings`` as plain data, with an assessment of each valid cluster."""
+def answer(findings: pillar.Findings, *, is_short: bool = False) -> dict[str, Any]:
+    """Return ``findings`` as plain data, with an assessment of each valid cluster.
+
+    An answer that ``is_short`` abbreviates lists of names, and is only for ``text``.
+    """
     clusters = findings["clusters"]
     return {
         "retcode": 1 if findings["problems"] else 0,
@@ -30,7 +33,9 @@ def answer(findings: pillar.Findings) -> dict[str, Any]:
             source: {"cluster": spec.cluster.name, "nodes": [node.name for node in spec.nodes]}
             for source, spec in clusters.items()
         },
-        "assessments": {source: asdict(assess(spec)) for source, spec in clusters.items()},
+        "assessments": {
+            source: asdict(assess(spec, is_short=is_short)) for source, spec in clusters.items()
+        },
     }
 
 

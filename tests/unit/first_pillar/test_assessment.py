@@ -31,6 +31,7 @@ WEAKNESSES = {
     "data in erp:": (FAILS, {"vm_backups.exclude": ["erp"]}),
     "holds the backups": (FAILS, {"vm_backups.directory": "/srv/guests/.backups"}),
     "lack the memory": (FAILS, {f"vms[{n}].memory": "40GiB" for n in (2, 3, 4)}),
+    "even with all hosts": (FAILS, {"vms[2].memory": "64GiB"}),
     "the host of erp:": (SINGLE, {"vms[2].pinned_to": "ash"}),
     "the host of erp, shop:": (
         SINGLE,
@@ -66,6 +67,27 @@ def test_a_second_fencing_level_is_a_spare(site):
 def test_a_promise_mentions_its_exceptions(site):
     assert "except" in site({"vms[2].pinned_to": "ash"}).survives[0]
     assert "except" not in site({"nodes[0].capacity": None}).survives[0]
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {f"vms[{n}].pinned_to": "ash" for n in range(5)},
+        {f"vms[{n}].memory": "64GiB" for n in range(5)},
+        {"vms[0].pinned_to": "ash", **{f"vms[{n}].stopped": True for n in range(1, 5)}},
+    ],
+    ids=["pinned", "too large", "the others are stopped"],
+)
+def test_no_failover_is_promised_if_all_vms_are_exceptions(site, changes):
+    assessment = site(changes)
+    assert not [line for line in assessment.survives if "one host" in line]
+    assert "no VM is sure to restart" in assessment.does_not_survive[0]
+
+
+def test_boards_alone_survive_only_a_crash(site):
+    assessment = site({"fencing": {"devices": [BOARD]}})
+    assert assessment.survives[0].startswith("a crash of any one host")
+    assert assessment.failover_seconds is None
 
 
 def test_a_tpm_is_left_to_the_hosts_unless_its_vm_is_pinned(site):
