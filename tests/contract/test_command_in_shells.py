@@ -41,6 +41,27 @@ def test_help_imports_neither_salt_nor_the_pillar():
     assert "kvmha.cli" in imported and not imported & {"salt", "lxml", "yaml", "kvmha.spec"}
 
 
+@pytest.mark.parametrize("unbuffered", ["", "1"])
+@pytest.mark.parametrize("line", ["--help", "stop -h", "check pillar/examples/small_site.sls"])
+def test_a_closed_pipe_ends_the_command_quietly(line, unbuffered):
+    reader, writer = os.pipe()
+    os.close(reader)
+    env = {"PATH": PATH, "PYTHONUNBUFFERED": unbuffered}
+    with os.fdopen(writer) as pipe:
+        argv = ["kvmha", *line.split()]
+        done = subprocess.run(
+            argv, cwd=ROOT, env=env, stdout=pipe, stderr=subprocess.PIPE, check=False
+        )
+    assert done.stderr == b"" and done.returncode in (0, 141)  # argparse may ignore the error
+
+
+def test_ctrl_c_during_the_imports_prints_one_line(tmp_path):
+    (tmp_path / "argparse.py").write_text("import signal; signal.raise_signal(signal.SIGINT)")
+    env = {"PATH": PATH, "PYTHONPATH": str(tmp_path)}
+    done = subprocess.run(["kvmha", "--help"], env=env, capture_output=True, check=False)
+    assert (done.returncode, done.stderr) == (1, b"kvmha: interrupted\n")
+
+
 def test_the_hosts_command_runs_from_the_librarys_copy(tmp_path):
     library.write(tmp_path / "library.zip")
     for path, text in desired_runtime.scripts(sys.executable, []).items():

@@ -11,7 +11,8 @@ from salt.utils.args import parse_input
 
 from kvmha.cli import overview, system_salt
 from kvmha.cli.runner_verbs import verbs_in
-from kvmha.cli.system_main import all_verbs, main
+from kvmha.cli.system_main import main
+from kvmha.cli.system_verbs import all_verbs
 from kvmha.command.system_entry import master_command
 from kvmha.command.verbs import HOST_VERBS
 from scripts.salt_functions import modules
@@ -31,7 +32,7 @@ def calls(monkeypatch):
 
     monkeypatch.setattr(system_salt, "run", run)
     monkeypatch.setattr(system_salt, "run_on_hosts", lambda verb, _: made.append((verb,)))
-    monkeypatch.setattr("kvmha.cli.system_main.all_verbs", lambda: VERBS)
+    monkeypatch.setattr("kvmha.cli.system_verbs.all_verbs", lambda: VERBS)
     return made
 
 

@@ -1,0 +1,119 @@
+"""Finding the verb of a command on the master, and handing it on."""
+# ruff: noqa: PLC0415 - help and completion must not wait for imports: ADR 80
+
+from __future__ import annotations
+
+import argparse
+import difflib
+import json
+import os
+import sys
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from kvmha import __version__, loader
+from kvmha.cli import arguments, overview
+from kvmha.cli.arguments import Parser, WrongUsage
+from kvmha.cli.runner_verbs import Verb, dashed, verbs_in
+from kvmha.command.verbs import HOST_VERBS
+from kvmha.core.errors import KvmhaError
+
+Verbs = Mapping[str, Verb | None]  # None for a verb that is no runner function
+_CHECK = (
+    "Check a pillar, and show what follows from it. Changes nothing.\n"
+    "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
+)
+
+
+def all_verbs() -> Verbs:
+    """Return the verbs of the runner files that came with this library, and the others."""
+    found: dict[str, Verb] = {}
+    for path in Path(*loader.dirs()["runners"]).glob("kvmha*.py"):
+        found |= verbs_in(path.read_text(encoding="utf-8"), path.stem)
+    found["check"] = replace(found["validate-pillar"], description=_CHECK)
+    return {**dict.fromkeys([*HOST_VERBS, "help", "completion"]), **found}
+
+
+def perform(argv: Sequence[str]) -> int:
+    """Run one command, and return its exit status."""
+    try:
+        if "_ARGCOMPLETE" in os.environ:
+            _complete(all_verbs())
+        return _dispatch(argv, all_verbs())
+    except KvmhaError as error:
+        sys.stderr.write(f"kvmha: {error}\n")
+        return 2 if isinstance(error, WrongUsage) else 1
+
+
+def _dispatch(argv: Sequence[str], verbs: Verbs) -> int:
+    match argv:
+        case [] | ["help" | "-h" | "--help"] | ["help", "-h" | "--help"]:
+            sys.stdout.write(f"{overview.text(verbs)}\n")
+        case ["--version"]:
+            sys.stdout.write(f"kvmha {__version__}\n")
+        case ["help" | "-h" | "--help", name, *_]:
+            return _dispatch([name, "--help"], verbs)
+        case [name, *words] if dashed(name) in verbs:
+            return _run(dashed(name), words, verbs)
+        case [name, *_]:
+            close = difflib.get_close_matches(name, verbs, n=1)
+            hint = f"did you mean {close[0]}?" if close else "the verb comes first: kvmha --help"
+            raise WrongUsage(f"{name!r} is not a verb", hint=hint)
+    return 0
+
+
+def _declared(parser: Parser, name: str, verbs: Verbs) -> Parser:
+    if verb := verbs[name]:
+        arguments.declare(parser, verb)
+    elif name in HOST_VERBS:
+        arguments.declare_of_host(parser, HOST_VERBS[name])
+    elif name == "help":
+        parser.add_argument("verb", choices=list(verbs))
+    else:
+        parser.description = 'Print the code for a shell: eval "$(kvmha completion bash)"'
+        parser.add_argument("shell", choices=("bash", "zsh"))
+    return parser
+
+
+def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
+    parser = _declared(Parser(f"kvmha {name}"), name, verbs)
+    if verb := verbs[name]:
+        given, options = arguments.parse(parser, verb, words, verbs)
+        if name == "check" and options.files and not given:
+            return _check(options)
+        from kvmha.cli.system_salt import run
+
+        run(arguments.for_salt(verb, given, options), options)
+    elif name in HOST_VERBS:
+        options = parser.parse_args([f"--{it}" if it.startswith("minion=") else it for it in words])
+        from kvmha.cli.system_salt import run_on_hosts
+
+        run_on_hosts(name, options)
+    else:
+        from kvmha.cli.system_completion import script
+
+        sys.stdout.write(script(parser.parse_args(words).shell))
+    return 0
+
+
+def _check(options: argparse.Namespace) -> int:
+    try:
+        from kvmha.first_pillar.system_check import check_files, text
+    except ModuleNotFoundError as error:
+        hint = "install kvmha with pip, which adds lxml and PyYAML"
+        raise KvmhaError(f"{sys.executable} has no module {error.name}", hint=hint) from None
+    answer = check_files(options.files, is_short=not options.out)
+    sys.stdout.write(f"{json.dumps(answer, indent=4) if options.out else text(answer)}\n")
+    return int(answer["retcode"])
+
+
+def _complete(verbs: Verbs) -> None:
+    from kvmha.cli.system_completion import complete
+
+    parser = Parser("kvmha")
+    parser.add_argument("--version", action="store_true")
+    add = parser.add_subparsers().add_parser
+    parsers = {name: add(name) for name in verbs}
+    typed = parsers.keys() & os.environ.get("COMP_LINE", "").split()
+    complete(parser, [_declared(parsers[name], name, verbs) for name in typed])
