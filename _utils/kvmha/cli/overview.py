@@ -5,8 +5,6 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Mapping
 
-from kvmha.cli.runner_verbs import Verb
-
 # Verbs, and whole files of ``_runners``. Any other verb is listed under VMs.
 _GROUPS = {
     "Observe": "status watch history explain drift migration-matrix tasks support",
@@ -30,12 +28,11 @@ On a terminal, a deployment or an interruption shows its preview and asks."""
 WIDTH = 79
 
 
-def text(verbs: Mapping[str, Verb | None]) -> str:
-    """Return the help of the command; a verb that is no runner function maps to None."""
+def text(modules: Mapping[str, str]) -> str:
+    """Return the help of the command. ``modules`` maps each verb to its runner file, if any."""
     titles = {member: title for title, members in _GROUPS.items() for member in members.split()}
     groups: dict[str, list[str]] = {title: [] for title in _GROUPS}
-    for name in sorted(verbs):
-        module = verb.module if (verb := verbs[name]) else ""
+    for name, module in sorted(modules.items()):
         groups[titles.get(name) or titles.get(module, "VMs")].append(name)
     indent = max(map(len, groups)) + 2
     rows = (

@@ -7,6 +7,7 @@ import re
 import shlex
 from dataclasses import dataclass
 
+_PUBLIC = re.compile(r"^def ([a-z]\w*)\(", re.MULTILINE)
 _KEYWORD = re.compile(r"``(\w+)=[A-Z]+``")  # how a docstring names those of ``**more``
 _PARAMETER = re.compile(r"^(?::param (?:\w+ )?(\w+):|(\w+)(?=\n ))(.*(?:\n +.+)*)", re.MULTILINE)
 _EXAMPLE = re.compile(r"^ +salt-run kvmha\.\w+(.*)", re.MULTILINE)
@@ -39,10 +40,9 @@ class Parameter:
 
 @dataclass(frozen=True)
 class Verb:
-    """The runner ``function`` in ``module``. ``files`` is the help for its ``*paths``, if any."""
+    """A runner ``function``. ``files`` is the help for its ``*paths``, if any."""
 
     function: str
-    module: str
     description: str
     parameters: tuple[Parameter, ...]
     files: str | None
@@ -54,16 +54,18 @@ def dashed(name: str) -> str:
     return name.replace("_", "-")
 
 
-def verbs_in(source: str, module: str) -> dict[str, Verb]:
-    """Return the public functions in ``source``, by verb."""
-    return {
-        dashed(node.name): _verb(node, module)
-        for node in ast.parse(source).body
-        if isinstance(node, ast.FunctionDef) and not node.name.startswith("_")
-    }
+def names_in(source: str) -> list[str]:
+    """Return the verbs for the public functions in ``source``. Parsing it would take too long."""
+    return [dashed(name) for name in _PUBLIC.findall(source)]
 
 
-def _verb(node: ast.FunctionDef, module: str) -> Verb:
+def verb_in(source: str, name: str) -> Verb:
+    """Return the verb ``name``, which is one of ``names_in(source)``."""
+    functions = (node for node in ast.parse(source).body if isinstance(node, ast.FunctionDef))
+    return _verb(next(node for node in functions if dashed(node.name) == name))
+
+
+def _verb(node: ast.FunctionDef) -> Verb:
     text, _, rest = (ast.get_docstring(node) or "").partition("CLI Example")
     helps = _USUAL | {it[1] or it[2]: _plain(it[3]) for it in _PARAMETER.finditer(text)}
     paragraphs = _PARAMETER.sub("", text).replace(":return:", "Returns").split("\n\n")
@@ -74,7 +76,6 @@ def _verb(node: ast.FunctionDef, module: str) -> Verb:
         parameters.setdefault(name, more)
     return Verb(
         node.name,
-        module,
         "\n".join(filter(None, map(_plain, paragraphs))),
         tuple(parameters.values()),
         helps.get(node.args.vararg.arg, "") if node.args.vararg else None,

@@ -15,11 +15,11 @@ from pathlib import Path
 from kvmha import __version__, loader
 from kvmha.cli import arguments, overview
 from kvmha.cli.arguments import Parser, WrongUsage
-from kvmha.cli.runner_verbs import Verb, dashed, verbs_in
+from kvmha.cli.runner_verbs import Verb, dashed, names_in, verb_in
 from kvmha.command.verbs import HOST_VERBS
 from kvmha.core.errors import KvmhaError
 
-Verbs = Mapping[str, Verb | None]  # None for a verb that is no runner function
+Verbs = Mapping[str, Path | None]  # the runner file of each verb, if it has one
 _CHECK = (
     "Check a pillar, and show what follows from it. Changes nothing.\n"
     "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
@@ -28,11 +28,21 @@ _CHECK = (
 
 def all_verbs() -> Verbs:
     """Return the verbs of the runner files that came with this library, and the others."""
-    found: dict[str, Verb] = {}
+    found: dict[str, Path] = {}
     for path in Path(*loader.dirs()["runners"]).glob("kvmha*.py"):
-        found |= verbs_in(path.read_text(encoding="utf-8"), path.stem)
-    found["check"] = replace(found["validate-pillar"], description=_CHECK)
+        found |= dict.fromkeys(names_in(path.read_text(encoding="utf-8")), path)
+    found["check"] = found["validate-pillar"]
     return {**dict.fromkeys([*HOST_VERBS, "help", "completion"]), **found}
+
+
+def read_verb(name: str, verbs: Verbs) -> Verb | None:
+    """Return the runner function of the verb ``name``; None if it has none."""
+    if not (path := verbs[name]):
+        return None
+    source = path.read_text(encoding="utf-8")
+    if name == "check":
+        return replace(verb_in(source, "validate-pillar"), description=_CHECK)
+    return verb_in(source, name)
 
 
 def perform(argv: Sequence[str]) -> int:
@@ -49,7 +59,8 @@ def perform(argv: Sequence[str]) -> int:
 def _dispatch(argv: Sequence[str], verbs: Verbs) -> int:
     match argv:
         case [] | ["help" | "-h" | "--help"] | ["help", "-h" | "--help"]:
-            sys.stdout.write(f"{overview.text(verbs)}\n")
+            modules = {name: path.stem if path else "" for name, path in verbs.items()}
+            sys.stdout.write(f"{overview.text(modules)}\n")
         case ["--version"]:
             sys.stdout.write(f"kvmha {__version__}\n")
         case ["help" | "-h" | "--help", name, *_]:
@@ -63,8 +74,8 @@ def _dispatch(argv: Sequence[str], verbs: Verbs) -> int:
     return 0
 
 
-def _declared(parser: Parser, name: str, verbs: Verbs) -> Parser:
-    if verb := verbs[name]:
+def _declared(parser: Parser, name: str, verb: Verb | None, verbs: Verbs) -> Parser:
+    if verb:
         arguments.declare(parser, verb)
     elif name in HOST_VERBS:
         arguments.declare_of_host(parser, HOST_VERBS[name])
@@ -77,8 +88,9 @@ def _declared(parser: Parser, name: str, verbs: Verbs) -> Parser:
 
 
 def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
-    parser = _declared(Parser(f"kvmha {name}"), name, verbs)
-    if verb := verbs[name]:
+    verb = read_verb(name, verbs)
+    parser = _declared(Parser(f"kvmha {name}"), name, verb, verbs)
+    if verb:
         given, options = arguments.parse(parser, verb, words, verbs)
         if name == "check" and options.files and not given:
             return _check(options)
@@ -114,6 +126,9 @@ def _complete(verbs: Verbs) -> None:
     parser = Parser("kvmha")
     parser.add_argument("--version", action="store_true")
     add = parser.add_subparsers().add_parser
-    parsers = {name: add(name) for name in verbs}
-    typed = parsers.keys() & os.environ.get("COMP_LINE", "").split()
-    complete(parser, [_declared(parsers[name], name, verbs) for name in typed])
+    line = os.environ.get("COMP_LINE", "")
+    before_cursor = line[: int(os.environ.get("COMP_POINT", len(line)))]
+    # A parser for each verb takes time, and is needed only while the verb itself is completed.
+    finished = verbs.keys() & before_cursor.rpartition(" ")[0].split()
+    parsers = {name: add(name) for name in finished or verbs}
+    complete(parser, [_declared(parsers[it], it, read_verb(it, verbs), verbs) for it in finished])

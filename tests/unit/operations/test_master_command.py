@@ -10,9 +10,9 @@ import pytest
 from salt.utils.args import parse_input
 
 from kvmha.cli import overview, system_salt
-from kvmha.cli.runner_verbs import verbs_in
+from kvmha.cli.runner_verbs import names_in
 from kvmha.cli.system_main import main
-from kvmha.cli.system_verbs import all_verbs
+from kvmha.cli.system_verbs import all_verbs, read_verb
 from kvmha.command.system_entry import master_command
 from kvmha.command.verbs import HOST_VERBS
 from scripts.salt_functions import modules
@@ -32,24 +32,32 @@ def calls(monkeypatch):
 
     monkeypatch.setattr(system_salt, "run", run)
     monkeypatch.setattr(system_salt, "run_on_hosts", lambda verb, _: made.append((verb,)))
-    monkeypatch.setattr("kvmha.cli.system_verbs.all_verbs", lambda: VERBS)
     return made
 
 
-def test_one_screen_has_every_function_and_every_verb_of_the_hosts():
-    text = overview.text(VERBS)
+def test_one_screen_has_every_function_and_every_verb_of_the_hosts(capsys):
+    assert main([]) == 0
+    text = capsys.readouterr().out
     functions = {it.name.replace("_", "-") for file in modules("_runners") for it in file.functions}
     assert {*functions, *HOST_VERBS} <= set(text.split())
     assert len(text.splitlines()) < 24 and max(map(len, text.splitlines())) < 80
 
 
 def test_a_function_in_a_new_file_is_a_verb():
-    assert re.search("VMs +new-vm", overview.text(verbs_in("def new_vm(name): ...", "kvmha_new")))
+    modules = dict.fromkeys(names_in("def new_vm(name): ..."), "kvmha_new")
+    assert re.search("VMs +new-vm", overview.text(modules))
+
+
+def test_a_command_parses_no_runner_file_but_its_own(tmp_path, monkeypatch, calls):
+    (tmp_path / "kvmha_validate.py").write_text("def validate_pillar(): ...\ndef schema(): ...")
+    (tmp_path / "kvmha_other.py").write_text("def other(not Python")
+    monkeypatch.setattr("kvmha.loader.dirs", lambda: {"runners": [str(tmp_path)]})
+    assert main(["schema"]) == 0 and calls == [("kvmha.schema", [], {})]
 
 
 def test_each_help_is_plain_and_its_examples_are_accepted(capsys):
-    for name, verb in VERBS.items():
-        if verb and name != "check":
+    for name in VERBS:
+        if (verb := read_verb(name, VERBS)) and name != "check":
             with pytest.raises(SystemExit, match="0"):
                 main(["help", name])
             assert not re.search("``|:param|:return|code-block", capsys.readouterr().out), name
