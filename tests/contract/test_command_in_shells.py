@@ -41,6 +41,13 @@ def test_help_imports_neither_salt_nor_the_pillar():
     assert "kvmha.cli" in imported and not imported & {"salt", "lxml", "yaml", "kvmha.spec"}
 
 
+def test_completing_a_verb_imports_nothing_for_files():
+    env = {"PATH": PATH, "PYTHONPROFILEIMPORTTIME": "1"}
+    env |= {"_ARGCOMPLETE": "1", "COMP_LINE": "kvmha sto", "COMP_POINT": "9"}
+    done = subprocess.run(["sh", "-c", "kvmha 8>&1"], env=env, capture_output=True, check=True)
+    assert b"stop-vm" in done.stdout and b"kvmha.core.files" not in done.stderr
+
+
 @pytest.mark.parametrize("unbuffered", ["", "1"])
 @pytest.mark.parametrize("line", ["--help", "stop -h", "check pillar/examples/small_site.sls"])
 def test_a_closed_pipe_ends_the_command_quietly(line, unbuffered):

@@ -1,4 +1,5 @@
 """Completion by argcomplete. Compiling a pillar takes too long, so commands leave the names."""
+# ruff: noqa: PLC0415 - completing a verb or an option must not wait for imports: ADR 80
 
 from __future__ import annotations
 
@@ -12,7 +13,6 @@ from pathlib import Path
 from types import ModuleType
 
 from kvmha.cli.arguments import FILE, HOST, MINION, VM, Parser
-from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 
 _FILE = "names.json"
@@ -34,6 +34,8 @@ def config_dir(given: str | None = None) -> Path:
 
 def remember(config: Path, cluster: str, names: Names) -> None:
     """Keep ``names`` if the master has a folder for ``cluster``. No command fails for this."""
+    from kvmha.core import files, records
+
     path, text = config / "kvmha" / cluster / _FILE, records.text_of(names)
     with suppress(KvmhaError, OSError):
         if path.parent.is_dir() and files.read(path) != text:
@@ -56,6 +58,8 @@ def complete(parser: Parser, of_verbs: Sequence[Parser]) -> None:
 
 
 def _names(placeholder: object, prefix: str, **_: object) -> list[str]:
+    from kvmha.core import files, records
+
     earlier = prefix[: prefix.rfind(",") + 1]
     found: list[str] = []
     for path in config_dir().glob(f"kvmha/*/{_FILE}"):
