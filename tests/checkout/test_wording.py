@@ -26,6 +26,7 @@ VALUES = {
     "The corosync key is installed",  # the ID of a state
     "Changes nothing",  # in a function's help, where it switches the guard on: ADR 97
     "error: ",  # virsh's
+    ' id="',  # XML, in the CIB of a backup
     "none: ",  # in the documentation of keys, before what an empty list means
 }
 # Attributes that are texts, and functions that return some.

@@ -13,6 +13,7 @@ from kvmha.adoption.verdict import Candidate, Refusal, judge
 from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import Step, Work, run
@@ -96,7 +97,7 @@ def _of_cluster(job: Job, case: adopt.Case) -> Iterator[str]:
     elif "resource" in (steps := adopt.steps_of(case.todo)):
         todo = job.ask(host, rehearse, vm, case.snippet, steps)
         hint = "salt-run kvmha.status; check its prefer and avoid, and the free memory"
-        _, hosts = todo.placement.get(f"vm-{vm}", ((), (host,)))
+        _, hosts = todo.placement.get(vm_resource(vm), ((), (host,)))
         if others := sorted({*todo.interrupted} - {vm}):
             yield f"Pacemaker would interrupt {', '.join(others)} for it (hint: {hint})"
         elif case.live and host not in hosts and (case.vm.prefer or host in case.vm.avoid):
@@ -123,6 +124,6 @@ def _until_it_runs(job: Job, case: adopt.Case) -> None:
     def missing() -> str:
         if job.ask(case.host, node_vm.observe, case.vm.name).hosts:
             return ""
-        return f"vm-{case.vm.name} is not reported as running (hint: see crm_mon -1r)"
+        return f"{case.vm.resource} is not reported as running (hint: see crm_mon -1r)"
 
     job.master.wait(missing, timeout=job.cluster.deadlines.resources / 1000, interval=3)

@@ -13,6 +13,7 @@ from typing import Any
 from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.wait import eventually
 from kvmha.deployment.system_desired_cib import of_one_vm
@@ -92,7 +93,7 @@ def add_resource(
     """Add the VM's resource, unmanaged if ``live``; return the changes made, and those left."""
     desired = _resource(here, vm, item)
     if live:
-        (meta,) = desired.tree.xpath("//primitive[@id=$id]/meta_attributes[1]", id=f"vm-{vm}")
+        (meta,) = desired.tree.xpath("//primitive[@id=$id]/meta_attributes[1]", id=vm_resource(vm))
         domain.add(meta, "nvpair", name="is-managed", value="false")
     return resources.apply(here.runner, desired, allow=Disruption.RESOURCE_RESTART)
 
@@ -114,7 +115,7 @@ def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
     """Pacemaker would start a running VM again if it had not found it."""
 
     def unseen() -> str:
-        hosts = [*retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")]
+        hosts = [*retries.hosts(pacemaker.status(here.runner), vm_resource(vm))]
         found = f"Pacemaker finds {vm} on {', '.join(hosts) or 'no node'} (hint: see crm_mon -1r)"
         return "" if hosts == [here.node] else found
 
@@ -124,7 +125,7 @@ def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
         Libvirt(here.runner).change(vm, "metadata", xml=mark)
         eventually(unseen, timeout=here.cluster.deadlines.resources / 1000, interval=1)
     allow = Disruption.RELOAD if live else Disruption.RESOURCE_RESTART
-    adopt_system.manage(here.runner, f"vm-{vm}", allow)
+    adopt_system.manage(here.runner, vm_resource(vm), allow)
 
 
 def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:

@@ -11,6 +11,7 @@ from typing import Any
 from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.host import system as host
 from kvmha.resources import retries
 from kvmha.resources.domains import PAGE
@@ -74,8 +75,8 @@ class _View:
             answers.before_reading(here.cluster, mounted)
 
     def manages(self, vm: str) -> bool:
-        is_here = self._here.node in retries.hosts(self._status, f"vm-{vm}")
-        return is_here and self._resources.get(f"vm-{vm}") == "managed"
+        is_here = self._here.node in retries.hosts(self._status, vm_resource(vm))
+        return is_here and self._resources.get(vm_resource(vm)) == "managed"
 
     def of(self, vm: str) -> Observed:
         texts = {it.name: files.read(f"{it.mount}/{vm}/{vm}.xml") for it in self._mounted}
@@ -86,8 +87,8 @@ class _View:
                 for name, text in texts.items()
                 if text
             },
-            resource=self._resources.get(f"vm-{vm}", ""),
-            hosts=tuple(retries.hosts(self._status, f"vm-{vm}")),
+            resource=self._resources.get(vm_resource(vm), ""),
+            hosts=tuple(retries.hosts(self._status, vm_resource(vm))),
             has_leases=uses_virtlockd(files.read(QEMU_CONF) or ""),
         )
         if not observed.xml or (self.manages(vm) and not observed.persistent):

@@ -15,6 +15,7 @@ from kvmha.agents.state import POWEROFF
 from kvmha.command.timetable import Timetable
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
+from kvmha.core.names import vm_name_of
 from kvmha.core.runner import Runner
 from kvmha.core.values import age
 from kvmha.core.wait import pause
@@ -187,4 +188,4 @@ def _stopped_by_pacemaker(status: Mapping[str, Any]) -> set[str]:
     """Return the VMs that a standby shuts down; a failed migration blocks that."""
     managed = {it["id"] for it in status["resources"] if it["managed"] and not it["blocked"]}
     pinned = {item["resource"] for item in status["failed_migrations"]}
-    return {name.removeprefix("vm-") for name in managed - pinned}
+    return {vm_name_of(name) for name in managed - pinned}

@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.command.system_cluster import obstacle, require_status
 from kvmha.core.errors import Refused
 from kvmha.core.in_parallel import at_once
+from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Disruption
 from kvmha.core.printable import table
 from kvmha.core.runner import Runner
@@ -27,7 +28,7 @@ def listing(runner: Runner, node: str) -> list[str]:
     """Return a table of the VMs as Pacemaker sees them, and why none can start."""
     status, configs = require_status(runner), _configs(runner)
     found, _ = at_once({node: lambda: Libvirt(runner).domains()}, _LIBVIRT_SECONDS)
-    local = {f"vm-{name}": it.state for name, it in found.get(node, {}).items() if it.active}
+    local = {vm_resource(name): it.state for name, it in found.get(node, {}).items() if it.active}
     rows = sorted(
         _row(status, item, local) for item in status["resources"] if item["id"] in configs
     )
@@ -46,7 +47,7 @@ def _row(
         state = "unknown"
     failures = (it for it in status["failures"] if it["resource"] == item["id"])
     reason = next((it["exitreason"] for it in failures if not it["recovered"]), "")
-    return item["id"].removeprefix("vm-"), state, ", ".join(item["nodes"]) or "-", reason
+    return vm_name_of(item["id"]), state, ", ".join(item["nodes"]) or "-", reason
 
 
 def start(runner: Runner, node: str, vm: str, tell: Callable[[str], None]) -> list[str]:
@@ -54,7 +55,7 @@ def start(runner: Runner, node: str, vm: str, tell: Callable[[str], None]) -> li
     folder = _folder(runner, node, vm)
     todo = vm_power.plan_start_in(runner, {vm: folder})
     if any(change.disruption > Disruption.RELOAD for change in todo.changes):
-        hint = f"to accept that: crm_resource -r vm-{vm} --meta -d target-role"
+        hint = f"to accept that: crm_resource -r {vm_resource(vm)} --meta -d target-role"
         raise Refused(f"{todo.text()}\nrefused, because it would interrupt another VM", hint=hint)
     with vm_locks([folder] if todo else (), "a start"):
         return [vm_power.start_with(runner, (vm,), todo, tell).text()]
@@ -73,12 +74,12 @@ def stop(
 def _folder(runner: Runner, node: str, vm: str) -> str:
     """Return the folder of ``vm``; raise Refused unless the cluster can start and stop it."""
     status, configs = require_status(runner), _configs(runner)
-    if f"vm-{vm}" not in configs:
-        names = [name.removeprefix("vm-") for name in configs if name.startswith("vm-")]
+    if vm_resource(vm) not in configs:
+        names = [vm_name_of(name) for name in configs if is_vm_resource(name)]
         raise Refused(f"kvmha has deployed no VM {vm!r}", hint=known(vm, names))
     if reason := obstacle(runner, node, status):
         raise Refused(reason)
-    return str(PurePath(configs[f"vm-{vm}"]).parent)
+    return str(PurePath(configs[vm_resource(vm)]).parent)
 
 
 def _configs(runner: Runner) -> dict[str, str]:

@@ -11,6 +11,7 @@ from kvmha.adoption import system, system_salt_differences
 from kvmha.adoption import system_node_steps as steps
 from kvmha.adoption import system_node_vm as node_vm
 from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
 from kvmha.vms.adopt import system as adopt_system
@@ -93,7 +94,7 @@ def undefine(salt: Salt, vm: str) -> Answer:
 @disrupts("hands {vm} over to the cluster, which may stop or move it", hits="vm")
 def manage_resource(salt: Salt, vm: str) -> Answer:
     """Example: ``manage_resource web9 confirm=web9``."""
-    adopt_system.manage(minion_of(salt).runner, f"vm-{vm}")
+    adopt_system.manage(minion_of(salt).runner, vm_resource(vm))
     return {"managed": vm}
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
+from kvmha.core.names import VM_PREFIX
 from kvmha.pacemaker.cib import thresholds
 from kvmha.pacemaker.cib.document import KEEP
 from kvmha.resources import fencing
@@ -61,7 +62,7 @@ def _add_migration(saved: Any, current: Any) -> None:
     saved.find("constraints").extend(map(copy.deepcopy, rules))
     _take(saved, current, _LIMITS)
     today = {vm.get("id"): vm for vm in current.xpath(f"resources//primitive[{_TRANSPORT}]")}
-    for vm in saved.xpath("resources//primitive[starts-with(@id, 'vm-')]"):
+    for vm in saved.xpath(f"resources//primitive[starts-with(@id, '{VM_PREFIX}')]"):
         if (model := today.get(vm.get("id"))) is not None:
             _take(vm, model, _OPERATIONS)
             if not vm.xpath(_TRANSPORT):

@@ -19,6 +19,7 @@ from kvmha.config_backup import system_sbd_disks as sbd_disks
 from kvmha.config_backup.system import NodeConfig, read
 from kvmha.core import files, records, xml_text
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.typed_values import duration_of
@@ -230,7 +231,7 @@ def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
         for constraint in on_filesystem(vm, item)
     }
     homes = {f"{spec.folder_of(vm)}/{vm.name}.xml" for vm in spec.vms}
-    former = {f"vm-{old}" for vm in spec.vms for old in vm.former_names if old != vm.name}
+    former = {vm_resource(old) for vm in spec.vms for old in vm.former_names if old != vm.name}
     for change in changes:
         name = re.sub("^cib:property/(stonith|fencing)-", "", change.address)
         least = 0 if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, 0)

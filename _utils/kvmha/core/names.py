@@ -1,12 +1,33 @@
-"""Several names in one argument: lists, selectors of VMs, and their confirmation. See ADR 98."""
+"""Names of VMs: their Pacemaker resources, and several names in one argument.
+
+See ADR 98 for the lists, the selectors, and their confirmation.
+"""
 
 from __future__ import annotations
 
 import hashlib
 import re
 
+VM_PREFIX = "vm-"
+"""How the id of a VM's resource starts. Use it in regular expressions and XPath only."""
+
 _SELECTOR = re.compile(r"^(tag|tier|host):|[*?\[]")
 _MOST_TO_TYPE = 3
+
+
+def vm_resource(name: str) -> str:
+    """Return the id of the Pacemaker resource for the VM ``name``."""
+    return f"{VM_PREFIX}{name}"
+
+
+def vm_name_of(resource: str) -> str:
+    """Return the VM's name in the id ``resource``. Any other id is returned unchanged."""
+    return resource.removeprefix(VM_PREFIX)
+
+
+def is_vm_resource(resource: str) -> bool:
+    """Return True if the id ``resource`` has the form that kvmha gives to a VM's resource."""
+    return resource.startswith(VM_PREFIX)
 
 
 def names_in(given: str | list[str]) -> list[str]:

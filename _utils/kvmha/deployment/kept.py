@@ -6,6 +6,7 @@ from collections.abc import Iterable
 
 from kvmha.core import printable
 from kvmha.core.address import CONSTRAINT, PRIMITIVE, Address
+from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 
 _MOST = 8  # names in a line
 _RESOURCES = (PRIMITIVE, "cib:group", "cib:clone", "cib:master", "cib:bundle")
@@ -25,7 +26,7 @@ def lines(addresses: Iterable[str]) -> list[str]:
     kinds: dict[str, list[str]] = {kind: [] for kind in _HINTS}
     listed = {Address.parse(address): address.partition(":")[2] for address in addresses}
     for at, path in listed.items():
-        if at.name.startswith("up-") and at._replace(name=f"vm-{at.name[3:]}") in listed:
+        if at.name.startswith("up-") and at._replace(name=vm_resource(at.name[3:])) in listed:
             continue  # what shows that a VM is up goes with it
         if at.kind == CONSTRAINT and at.name.startswith(("order-disk-", "colocation-disk-")):
             continue  # goes when the disk has moved
@@ -33,8 +34,8 @@ def lines(addresses: Iterable[str]) -> list[str]:
             kinds["folders without a VM"].append(at.name)
         elif at.key or at.kind not in (*_RESOURCES, CONSTRAINT):
             kinds[f"{'Pacemaker' if at.system == 'cib' else 'corosync.conf'} settings"].append(path)
-        elif at.kind == PRIMITIVE and at.name.startswith("vm-"):
-            kinds["VMs"].append(at.name.removeprefix("vm-"))
+        elif at.kind == PRIMITIVE and is_vm_resource(at.name):
+            kinds["VMs"].append(vm_name_of(at.name))
         else:
             kinds["constraints" if at.kind == CONSTRAINT else "resources"].append(at.name)
     return [_line(kind, names) for kind, names in kinds.items() if names]

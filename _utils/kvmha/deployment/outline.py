@@ -13,6 +13,7 @@ from dataclasses import replace
 
 from kvmha.core import printable
 from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
+from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
 from kvmha.pacemaker.cib.document import UPLINK
@@ -50,7 +51,7 @@ def other_starts(changes: Sequence[Line], starts: Mapping[str, str]) -> list[str
         for line in changes
         if line.change.action is Action.CREATE and line.change.disruption <= Disruption.RELOAD
     }
-    return [f"{vm} starts on {host}" for vm, host in starts.items() if f"vm-{vm}" not in new]
+    return [f"{vm} starts on {host}" for vm, host in starts.items() if vm_resource(vm) not in new]
 
 
 class _Things:
@@ -121,7 +122,7 @@ class _Things:
         return ""
 
     def _vm_that_comes_or_goes(self) -> str:
-        vms = (each for each in self._changes.values() if _resource(each).startswith("vm-"))
+        vms = (each for each in self._changes.values() if is_vm_resource(_resource(each)))
         harmless = (replace(each, disruption=Disruption.NONE) for each in vms)
         return next((self._removal(each) or self._of_new_resource(each) for each in harmless), "")
 
@@ -163,7 +164,7 @@ class _Things:
             return self._joining
         is_new = self._has(at.kind, at.name)
         if is_new and at.kind == "domain" and (not at.key or at.element in _OF_NEW_VM):
-            return self._new_resource(f"vm-{at.name}")
+            return self._new_resource(vm_resource(at.name))
         if is_new and at.kind in ("network", "pool") and at.key in _OF_NEW_OBJECT:
             return f"{at.kind} {at.name}: created, {self._changes[at._replace(key='')].new}"
         return self._of_new_resource(change) or self._of_hosts(line)
@@ -183,7 +184,7 @@ class _Things:
     def _of_retries(self, change: Change) -> str:
         if _resource(change) == RETRY:
             return self._joining if self._is_new else _RETRIES
-        if change.at.key == "meta/migration-threshold" and change.at.name.startswith("vm-"):
+        if change.at.key == "meta/migration-threshold" and is_vm_resource(change.at.name):
             if self._has(PRIMITIVE, change.at.name):
                 return self._new_resource(change.at.name)
             if self._has(PRIMITIVE, RETRY) and change.new == str(THRESHOLD):
@@ -227,14 +228,14 @@ class _Things:
         change, at = line.change, line.change.at
         if at.kind == "failover":
             return f"VM {at.name}: failover test, which fences its host"
-        is_resource = at.kind == PRIMITIVE and at.name.startswith("vm-")
+        is_resource = at.kind == PRIMITIVE and is_vm_resource(at.name)
         if not at.element or not (is_resource or at.system == "domain"):
             return ""
-        vm, key = at.name.removeprefix("vm-") if is_resource else at.name, at.key
+        vm, key = vm_name_of(at.name) if is_resource else at.name, at.key
         stored, live = (self._changes.get(Address(kind, vm, key)) for kind in ("domain", LIVE))
         if stored and live and (stored.action, stored.new) == (live.action, live.new):
             return f"VM {vm}: {_setting(stored, key)}, also in the running VM"
-        switch = self._changes.get(Address(PRIMITIVE, f"vm-{vm}", "meta/allow-migrate"))
+        switch = self._changes.get(Address(PRIMITIVE, vm_resource(vm), "meta/allow-migrate"))
         if (
             switch
             and change.action is not Action.UPDATE
@@ -277,7 +278,7 @@ def _resources(change: Change, definition: object, roles: Sequence[str]) -> Iter
         names = [_word(definition, role).removesuffix("-clone") for role in roles]
     for name in filter(None, names):
         if name.startswith("up-"):  # what shows that a VM of a tier is up
-            yield f"vm-{name.removeprefix('up-')}"
+            yield vm_resource(name.removeprefix("up-"))
         yield name
 
 

@@ -10,6 +10,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.allowance import Allowance, permission
 from kvmha.core.errors import Problem, texts
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import at_next_start, change_to_dict
 from kvmha.deployment import failover_time, outline
 from kvmha.deployment.cluster_plan import CLUSTER, ClusterPlan
@@ -50,7 +51,7 @@ def of_plan(
     hosts = {
         printable.line(vm): printable.line(", ".join(after))
         for name, (before, after) in plan.whole.placement.items()
-        if (vm := name.removeprefix("vm-")) != name and vm not in unsure and after and not before
+        if (vm := vm_name_of(name)) != name and vm not in unsure and after and not before
     }
     failover = failover_time.expected(cluster) if cluster else None
     is_news = failover_time.is_affected(plan.whole.changes)

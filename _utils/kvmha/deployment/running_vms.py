@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from kvmha.core.address import LIVE
 from kvmha.core.errors import Problem
+from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.observing.facts.aspects import Restarts
 from kvmha.observing.facts.snapshot import Snapshot
@@ -27,7 +28,7 @@ def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Ch
 def under_tasks(plan: Plan, job_of: Callable[[str], str]) -> Iterator[Problem]:
     """Yield the VMs that ``plan`` would start, stop or move during a task that cannot give way."""
     placed = (name for name, (_, after) in plan.placement.items() if after)
-    for vm in sorted({*plan.interrupted, *(it[3:] for it in placed if it.startswith("vm-"))}):
+    for vm in sorted({*plan.interrupted, *(vm_name_of(it) for it in placed if is_vm_resource(it))}):
         if is_blocking(job := job_of(vm)):
             error = busy(vm, job)
             text = f"{error.message}, and these changes would start, stop or move it"

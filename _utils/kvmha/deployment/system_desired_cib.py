@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
 from kvmha.deployment import system_waiting
@@ -66,7 +67,7 @@ def of_one_vm(pillar: _Data, grains: _Data, cluster: ClusterSpec, vm: str) -> De
         section = element.getparent()
         if section.tag not in ("resources", "constraints") or text_of(element) in others:
             section.remove(element)
-    leavers = {f"vm-{vm}": whole.leavers[f"vm-{vm}"]}
+    leavers = {vm_resource(vm): whole.leavers[vm_resource(vm)]}
     return DesiredCib(
         tree,
         types=whole.types,

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.deployment.system_failover_node import fence_and_measure, keep_result
@@ -85,7 +86,7 @@ def _fail_over(job: Job, todo: Plan) -> Plan:
     cluster, snapshot = job.cluster, job.snapshot
     vm = failover_result.vm_to_prove(cluster)
     hosts = snapshot.hosts(vm)
-    if transition := snapshot.transition(f"vm-{vm}"):
+    if transition := snapshot.transition(vm_resource(vm)):
         raise KvmhaError(transition.text(vm), hint="wait for the end: salt-run kvmha.watch")
     if len(hosts) != 1:
         raise KvmhaError(f"{vm} runs on {', '.join(hosts) or 'no node'}: nothing to fail over")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from kvmha.calls.system_node_calls import NodeContext, acts
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system as corosync
 from kvmha.deployment import failover
@@ -21,7 +22,7 @@ def fence_and_measure(here: NodeContext, vm: str, node: str) -> failover.Times:
         raise KvmhaError(f"{node} cannot fence itself", hint="run this on another node")
 
     def hosts_now() -> list[str]:
-        return retries.hosts(pacemaker.status(here.runner), f"vm-{vm}")
+        return retries.hosts(pacemaker.status(here.runner), vm_resource(vm))
 
     return failover.measure(
         fence=lambda: fencers.fence(here.runner, node),

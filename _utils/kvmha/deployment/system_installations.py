@@ -49,7 +49,7 @@ def set_aside(master: Master, lines: Iterable[Line], snapshot: Snapshot) -> list
         if vm := vms.get(line.change.address):
             if line.change.address in planned:  # else another run has given it up meanwhile
                 decided.installations[vm.name] = _host(vm, snapshot)
-            later = {it for it in decided.unreported if f"vm-{vm.name}" in it}  # in the CIB
+            later = {it for it in decided.unreported if vm.resource in it}  # in the CIB
             decided.unreported -= {line.change.address, *later}
         else:
             others.append(line)

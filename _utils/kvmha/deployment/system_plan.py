@@ -11,6 +11,7 @@ from typing import Any
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.core.garbage import seldom_collected
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.corosync.warnings import single_link
 from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
@@ -214,7 +215,7 @@ def _ignores_memory(snapshot: Snapshot) -> bool:
 def _excusing(job: Job, parts: Mapping[str, Part]) -> Snapshot:
     """Return the snapshot with the VMs that this deployment does not wait for."""
     domains = (step for step in steps(job.cluster) if step.function == DOMAIN and step.id in parts)
-    changed = [f"vm-{step.arguments['vm']}" for step in domains if parts[step.id].pending]
+    changed = [vm_resource(step.arguments["vm"]) for step in domains if parts[step.id].pending]
     started = [
         name
         for part in parts.values()

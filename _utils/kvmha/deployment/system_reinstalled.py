@@ -71,5 +71,5 @@ def _unwanted_starts(master: Master, cluster: ClusterSpec) -> list[Problem]:
     stopped = {it.get("id") for it in root.iter("primitive") if is_stopped(it)}
     text = f"was stopped on purpose (backup {last}), and the reinstalled hosts would start it"
     hint = "set stopped: true for it in the pillar, at least for this deployment"
-    unwanted = (vm.name for vm in cluster.vms if f"vm-{vm.name}" in stopped and not vm.stopped)
+    unwanted = (vm.name for vm in cluster.vms if vm.resource in stopped and not vm.stopped)
     return [Problem(name, text, hint, REFUSED) for name in unwanted]

@@ -11,6 +11,7 @@ from kvmha.core import files
 from kvmha.core.address import PRIMITIVE
 from kvmha.core.errors import Refused
 from kvmha.core.in_parallel import at_once
+from kvmha.core.names import is_vm_resource, vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.deployment.running_vms import under_tasks
@@ -45,9 +46,9 @@ def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
     former = {old: vm.name for vm in spec.vms for old in vm.former_names if old != vm.name}
     known = (pacemaker.query(runner) or "") if missing or former else ""
     for old, new in former.items():
-        if f'id="vm-{old}"' in known:
+        if f'id="{vm_resource(old)}"' in known:
             raise Refused(f"{new} still has the name {old}", hint=names.command(new))
-    return tuple(vm.name for vm in missing if f'id="vm-{vm.name}"' not in known)
+    return tuple(vm.name for vm in missing if f'id="{vm.resource}"' not in known)
 
 
 def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
@@ -60,7 +61,7 @@ def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
         return lock.is_blocked(spec.folder_of(vm)) or awaits_installer(spec, vm)
 
     made = {it.address for it in plan.changes if it.action is Action.CREATE}
-    new = (vm for vm in spec.vms if f"{PRIMITIVE}/vm-{vm.name}" in made)
+    new = (vm for vm in spec.vms if f"{PRIMITIVE}/{vm.resource}" in made)
     looks = {vm.name: partial(is_busy, vm) for vm in new}
     return [vm for vm, waits in at_once(looks, _LOOK_SECONDS)[0].items() if waits]
 
@@ -98,7 +99,7 @@ def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | No
         tree.find("constraints").extend(map(copy.deepcopy, rules))
     held = replace(desired, tree=tree)
     for resource, (before, after) in resources.plan(runner, held).placement.items():
-        is_checked = resource in targets or resource.startswith("vm-")
+        is_checked = resource in targets or is_vm_resource(resource)
         if is_checked and before and after and after != (targets.get(resource),):
             raise Refused(
                 f"the other changes would move {resource} to {', '.join(after)}",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
+from kvmha.core.names import vm_resource
 from kvmha.observing.facts.aspects import (
     Aspect,
     Crm,
@@ -59,7 +60,7 @@ def interruptions(
 
 def unprotected(snapshot: Snapshot, vm: str, host: str) -> str:
     """Return how Pacemaker shows ``vm``, unless that is as started on ``host``, and managed."""
-    resource = f"vm-{vm}"
+    resource = vm_resource(vm)
     views = [crm for crm in snapshot.each(Crm).values() if crm.running]
     for crm in views:
         if troubles := crm.troubles.get(resource):
@@ -86,7 +87,7 @@ def has_written(snapshots: Sequence[Snapshot], vm: str) -> bool:
 
 def _failures(snapshot: Snapshot, vm: Vm) -> set[str]:
     failed = (item for crm in snapshot.each(Crm).values() for item in crm.failed.items())
-    return {text for text, resource in failed if resource == f"vm-{vm.name}"}
+    return {text for text, resource in failed if resource == vm.resource}
 
 
 def _is_gone(snapshot: Snapshot, vm: str) -> bool:

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 
 from kvmha.calls.system_node_calls import Minion, NodeContext, acts
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 
 UNIT = "kvmha-drill-fencing"
 _STOP, _FENCING = "stop-all-resources", "stonith-enabled"
@@ -77,14 +78,14 @@ def disarm(here: Minion) -> None:
 @acts
 def move(here: NodeContext, vm: str, node: str) -> None:
     """Move ``vm`` to ``node``, live where it can; it may go elsewhere again after ten minutes."""
-    here.runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)
+    here.runner.run(["crm_resource", "--resource", vm_resource(vm), "--clear"], ok=None)
     here.runner.run(move_command(vm, node))
 
 
 def move_command(vm: str, node: str) -> list[str]:
     """Return the command that sends ``vm`` to ``node`` for ten minutes."""
     until = f"--lifetime={_LIFETIME}"
-    return ["crm_resource", "--resource", f"vm-{vm}", "--move", "--node", node, until]
+    return ["crm_resource", "--resource", vm_resource(vm), "--move", "--node", node, until]
 
 
 @acts
@@ -98,4 +99,4 @@ def cleanup(here: Minion, resources: Sequence[str]) -> None:
 def clear(here: Minion, vms: Sequence[str]) -> None:
     """Remove the constraints that moves of ``vms`` have left."""
     for vm in vms:
-        here.runner.run(["crm_resource", "--resource", f"vm-{vm}", "--clear"], ok=None)
+        here.runner.run(["crm_resource", "--resource", vm_resource(vm), "--clear"], ok=None)

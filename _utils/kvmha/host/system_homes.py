@@ -34,7 +34,7 @@ def housed(spec: ClusterSpec) -> ClusterSpec:
     for vm in entries:
         old, new = mounts.get(vm.name, ""), spec.filesystem_of(vm)
         if old in shared and new and new.is_shared and old != new.mount:
-            has_begun = f'id="order-disk-{new.name}-vm-{vm.name}"' in text
+            has_begun = f'id="order-disk-{new.name}-{vm.resource}"' in text
             entry = _disks_ahead(spec, vm) if has_begun else vm
             behind[vm.name] = replace(entry, filesystem=shared[old])
             looks[vm.name] = partial(_is_moved_by_hand, vm.name, old, new.mount)

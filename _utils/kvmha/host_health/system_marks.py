@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kvmha.agents.state import NO_STARTS, RUN, SICK
 from kvmha.core import files
+from kvmha.core.names import VM_PREFIX
 from kvmha.core.runner import Runner
 from kvmha.pacemaker.format_crm_mon import ClusterState
 
@@ -16,7 +17,7 @@ _STICKINESS = "meta_attributes/nvpair[@name='resource-stickiness']"
 _LOOSE = f"{_STICKINESS}[not(@value > 1 or @value = 'INFINITY' or @value = '+INFINITY')]"
 _LACKS_STICKINESS = (
     f"/cib/configuration[not(rsc_defaults/{_STICKINESS}[not(../rule)]) or rsc_defaults/{_LOOSE}"
-    f" or resources//*[starts-with(@id, 'vm-')]/ancestor-or-self::*/{_LOOSE}]"
+    f" or resources//*[starts-with(@id, '{VM_PREFIX}')]/ancestor-or-self::*/{_LOOSE}]"
 )
 
 

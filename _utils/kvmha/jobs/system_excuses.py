@@ -75,7 +75,7 @@ def applied(master: Master, snapshot: Snapshot, *, is_partial: bool = False) -> 
             keep(master)
     deferred = master.run.deployment.deferred
     later = [
-        *(f"vm-{vm.name}" for vm in deferred),
+        *(vm.resource for vm in deferred),
         *(f"vip-{vm.tier}" for vm in deferred if vm.tier),
     ]
     return replace(snapshot, excused=tuple(dict.fromkeys([*run.record.excused, *later])))

@@ -9,6 +9,7 @@ from typing import Any, Concatenate, ParamSpec
 from kvmha.calls import system_node_calls as node_calls
 from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.errors import KvmhaError, of_system
+from kvmha.core.names import vm_resource
 from kvmha.observing.facts import system as facts
 from kvmha.observing.facts.aspects import Aspect, Crm
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
@@ -46,7 +47,7 @@ class Focus:
         """Return True if the command could send its requests to ``node``."""
         if not (node.is_quorate and node.runs_pacemaker):
             return False
-        places = [node.require(Crm).resources.get(f"vm-{vm}", ()) for vm in self.vms]
+        places = [node.require(Crm).resources.get(vm_resource(vm), ()) for vm in self.vms]
         if places and all(places):
             return all(node.name in hosts for hosts in places)
         homes = [cluster.filesystem_of(vm) for vm in cluster.vms if vm.name in self.vms]
@@ -55,7 +56,7 @@ class Focus:
 
     def needed(self, cluster: ClusterSpec, snapshot: Snapshot) -> set[str]:
         """Return the nodes that the command must hear, given the answers so far."""
-        resources = [f"vm-{vm}" for vm in self.vms]
+        resources = [vm_resource(vm) for vm in self.vms]
         is_found = self.vms and all(map(snapshot.hosts, self.vms))
         is_served = self.any_node and any(self.is_served_by(cluster, it) for it in snapshot.nodes)
         is_settled = snapshot.quorate_view and not any(map(snapshot.transition, resources))

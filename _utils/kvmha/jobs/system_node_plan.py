@@ -12,6 +12,7 @@ from kvmha.calls.system_node_calls import Minion, NodeContext, looks
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once, one_look
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.corosync import system as corosync
@@ -133,7 +134,7 @@ def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
     """Check the record of this host's hardware, if a new VM will need it."""
     crm = known(observed.crm)
     has_new = (
-        crm and crm.running and any(f"vm-{vm.name}" not in crm.resources for vm in here.cluster.vms)
+        crm and crm.running and any(vm.resource not in crm.resources for vm in here.cluster.vms)
     )
     return bool(has_new) and system_offers.is_recorded(here.runner, here.cluster, here.node)
 
@@ -188,10 +189,12 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
     listed, notes = crm.resources, []
     for vm in cluster.vms:
         with suppress(KvmhaError, OSError):  # its plan tells
-            notes += not_done(cluster, vm, runs=bool(listed.get(f"vm-{vm.name}")))
-            if listed and f"vm-{vm.name}" not in listed and files.read(xml_path(cluster, vm)):
+            notes += not_done(cluster, vm, runs=bool(listed.get(vm.resource)))
+            if listed and vm.resource not in listed and files.read(xml_path(cluster, vm)):
                 notes.append(f"{vm.name} reuses its existing disks in {cluster.folder_of(vm)}")
-    idle = (path for path in system_leftovers.folders(cluster) if f"vm-{path.name}" not in listed)
+    idle = (
+        path for path in system_leftovers.folders(cluster) if vm_resource(path.name) not in listed
+    )
     return [f"folder:{folder}" for folder in idle], notes
 
 

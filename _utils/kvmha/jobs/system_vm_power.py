@@ -14,6 +14,7 @@ from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.in_parallel import at_once
+from kvmha.core.names import vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -96,7 +97,7 @@ def _propose_stop(runner: Runner, vms: tuple[str, ...], force: bool, base: str) 
     marked = [vm for vm in vms if settings.mark_stopped(primitive(root, vm))]
     proposal = simulation.preview(runner, base, xml_text.text_of(root), only=_ids(vms))
     known = dict(proposal.services)
-    if staying := [vm for vm in vms if proposal.after.get(f"vm-{vm}")]:
+    if staying := [vm for vm in vms if proposal.after.get(vm_resource(vm))]:
         text = f"Pacemaker would not stop {', '.join(staying)} now"
         raise Refused(text, hint=f"salt-run kvmha.explain {staying[0]}")
     hit = (item.action.resource for item in proposal.expected if item.cost > Disruption.RELOAD)
@@ -107,13 +108,13 @@ def _propose_stop(runner: Runner, vms: tuple[str, ...], force: bool, base: str) 
         raise Refused(text, hint=hint)
     changes = []
     for vm in vms:
-        if hosts := proposal.before.get(f"vm-{vm}"):
+        if hosts := proposal.before.get(vm_resource(vm)):
             text = f"{'power off' if force else 'shut down'} on {hosts[0]}, and keep it stopped"
             changes.append(
                 Change(Action.RUN, f"vm:{vm}", None, text, Disruption.RESOURCE_RESTART, (vm,))
             )
-            if f"vm-{vm}" in known:
-                known[f"vm-{vm}"] = replace(known[f"vm-{vm}"], is_forced=force)
+            if vm_resource(vm) in known:
+                known[vm_resource(vm)] = replace(known[vm_resource(vm)], is_forced=force)
         elif vm in marked:
             changes.append(Change(Action.RUN, f"vm:{vm}", None, "keep it stopped"))
     todo = Plan(tuple(changes), impact=consequences.impact(proposal.expected, known))
@@ -135,7 +136,7 @@ def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYS
     def missing() -> str:
         begun = pacemaker.status(runner)["transitions"]
         for vm in alive():
-            if begun.get(f"vm-{vm}", {}).get("state") == "stopping":
+            if begun.get(vm_resource(vm), {}).get("state") == "stopping":
                 try:
                     libvirt.destroy(vm)
                 except CommandFailed:
@@ -157,10 +158,10 @@ def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
     """Do the same without the pillar, given the folder of each VM."""
     proposal = _propose_start(runner, tuple(folders), pacemaker.require_cib(runner))
     ended: list[str] = []
-    for vm in (resource.removeprefix("vm-") for resource in proposal.subjects):
+    for vm in (vm_name_of(resource) for resource in proposal.subjects):
         ended += lock.refuse_busy(folders[vm])
         _refuse_half_done(folders[vm], vm)
-        if not proposal.after.get(f"vm-{vm}"):
+        if not proposal.after.get(vm_resource(vm)):
             hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
             raise Refused(f"Pacemaker would not start {vm}", hint=hint)
     return replace(proposal.plan, impact=(*ended, *proposal.plan.impact))
@@ -181,7 +182,7 @@ def start_with(
 ) -> Plan:
     """Do the same without the pillar."""
     done = transition(runner, partial(_propose_start, runner, vms), no_worse_than(approved), tell)
-    places = {vm: done.placement.get(f"vm-{vm}") for vm in vms}
+    places = {vm: done.placement.get(vm_resource(vm)) for vm in vms}
     if down := [vm for vm, nodes in places.items() if nodes and not nodes[1]]:
         text = "; ".join(f"{vm} has not started" for vm in down)
         raise KvmhaError(text, hint=f"salt-run kvmha.explain {down[0]}")
@@ -193,26 +194,26 @@ def _propose_start(runner: Runner, vms: tuple[str, ...], base: str) -> Proposal:
     # A VM that migrates, or that a failed migration blocks, runs too.
     running = {item.resource for item in history.under_way(root, time.time()) if item.target}
     running |= {resource for resource, _ in history.pins(root)}
-    running |= {f"vm-{vm}" for vm in vms if retries.hosts(status, f"vm-{vm}")}
+    running |= {vm_resource(vm) for vm in vms if retries.hosts(status, vm_resource(vm))}
     due = [
         vm
         for vm in vms
-        if settings.unmark_stopped(primitive(root, vm)) or f"vm-{vm}" not in running
+        if settings.unmark_stopped(primitive(root, vm)) or vm_resource(vm) not in running
     ]
     if not due:
         return Proposal(base)
-    failed = tuple(f"vm-{vm}" for vm in due if _forget_failures(root, vm))
+    failed = tuple(vm_resource(vm) for vm in due if _forget_failures(root, vm))
     proposal = simulation.preview(runner, base, xml_text.text_of(root), only=_ids(vms))
     changes = []
     for vm in due:
-        first = "clear its failures, and " if f"vm-{vm}" in failed else ""
-        host = ", ".join(proposal.after.get(f"vm-{vm}", ())) or "no node"
+        first = "clear its failures, and " if vm_resource(vm) in failed else ""
+        host = ", ".join(proposal.after.get(vm_resource(vm), ())) or "no node"
         changes.append(Change(Action.RUN, f"vm:{vm}", None, f"{first}start on {host}"))
     return replace(proposal, subjects=_ids(due), retries=failed).priced(changes)
 
 
 def _ids(vms: Sequence[str]) -> tuple[str, ...]:
-    return tuple(f"vm-{vm}" for vm in vms)
+    return tuple(vm_resource(vm) for vm in vms)
 
 
 def _refuse_half_done(folder: str, vm: str) -> None:
@@ -227,15 +228,15 @@ def _refuse_half_done(folder: str, vm: str) -> None:
 
 def primitive(root: Any, vm: str) -> Any:
     """Return the resource of ``vm`` in the CIB ``root``; raise Refused if there is none."""
-    for found in root.xpath("configuration/resources//primitive[@id=$id]", id=f"vm-{vm}"):
+    for found in root.xpath("configuration/resources//primitive[@id=$id]", id=vm_resource(vm)):
         return found
     raise Refused(f"{vm} is not in the cluster yet", hint="salt-run kvmha.plan")
 
 
 def _forget_failures(root: Any, vm: str) -> bool:
     """Do to the status in ``root`` what a cleanup does; return False if ``vm`` has not failed."""
-    counts = history.fail_counts(root, f"vm-{vm}")
-    actions = root.xpath("status//lrm_resource[@id=$id]", id=f"vm-{vm}") if counts else []
+    counts = history.fail_counts(root, vm_resource(vm))
+    actions = root.xpath("status//lrm_resource[@id=$id]", id=vm_resource(vm)) if counts else []
     for element in (*counts, *actions):
         element.getparent().remove(element)
     return bool(counts)

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
 from kvmha.core.errors import Problem
+from kvmha.core.names import vm_resource
 from kvmha.core.values import canonical
 from kvmha.migration import shortages
 from kvmha.migration.offers import (
@@ -78,7 +79,7 @@ def asked_of_host(spec: ClusterSpec, starts: Mapping[str, Start]) -> dict[str, N
 
 
 def _own_needs(spec: ClusterSpec, objects: Objects, vm: str, start: Start) -> Needs:
-    placed = objects.resources.get(f"vm-{vm}")
+    placed = objects.resources.get(vm_resource(vm))
     starts = objects.parameter(placed.resource, "start_resources") if placed else None
     later = ["disks", "folders", "pools"]
     later += shortages.STARTED_BY_AGENT if canonical(starts or "") in ("true", "1") else ()

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from kvmha.core.errors import Problem
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.printable import some
 from kvmha.core.printable import table as aligned
@@ -43,7 +44,7 @@ def moves(plan: Plan, snapshot: Snapshot) -> list[Move]:
     stops = (change for change in plan.changes if change.disruption > Disruption.RELOAD)
     restarted = {name for change in stops for name in change.hits}
     return [
-        Move(vm, resource, before[0], after[0], resource.removeprefix("vm-") not in restarted)
+        Move(vm, resource, before[0], after[0], vm_name_of(resource) not in restarted)
         for resource, (before, after) in plan.placement.items()
         if (vm := snapshot.vm_of(resource)) and len(before) == len(after) == 1
     ]
@@ -178,7 +179,7 @@ class _Judge:
         if not vm.migrate:
             return reasons
         if (host := self.host_of(vm.name)) and host != node:
-            reasons += self.live(vm.name, f"vm-{vm.name}", node)
+            reasons += self.live(vm.name, vm.resource, node)
         elif not host:
             reasons += _tpm(fit)
             reasons += shortages.memory(fit.needs, node, self.offers[node])
@@ -213,7 +214,7 @@ class _Judge:
         elif start.xml_fault and has_storage and is_made:
             hint = "check with crm_mon -1r that the filesystem is mounted"
             yield f"the domain XML is missing (hint: {hint})"
-        for kind, name, text in shortages.missing(fit, self._later(f"vm-{vm.name}", has_storage)):
+        for kind, name, text in shortages.missing(fit, self._later(vm.resource, has_storage)):
             is_anywhere = any(other.fit.has(kind, name) for other in starts)
             if is_made or is_anywhere or kind not in shortages.MADE_LATER:
                 yield text

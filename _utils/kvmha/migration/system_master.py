@@ -94,7 +94,7 @@ def failing_moves(
     Without a change, the moves are those of an earlier run, and under way. VMs may leave hosts that
     are ``unheard``.
     """
-    own = {f"vm-{vm.name}" for vm in job.cluster.vms}
+    own = {vm.resource for vm in job.cluster.vms}
     if Aspect.ADOPTION not in job.needs and todo.placement.keys() - own:
         job.look(job.needs | {Aspect.ADOPTION})  # for the names of adopted VMs
     planned = [

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 
 from kvmha.core.errors import Problem
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
 from kvmha.jobs.system_job import Job
@@ -27,8 +28,8 @@ def failing_restarts(
     """
     targets = {}
     for vm in (vm.name for vm in job.cluster.vms if vm.name in vms):
-        hosts = job.snapshot.active_on(f"vm-{vm}")
-        before, after = todo.placement.get(f"vm-{vm}", (hosts, hosts))
+        hosts = job.snapshot.active_on(vm_resource(vm))
+        before, after = todo.placement.get(vm_resource(vm), (hosts, hosts))
         if before and after:
             targets[vm] = after
     names = {node for after in targets.values() for node in after}

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from kvmha.core.names import vm_name_of
 from kvmha.core.printable import some
 from kvmha.core.values import age
 from kvmha.notifications.look import NOTICED, Failure, Look
@@ -85,7 +86,7 @@ class Memory:
     def _migrations(self, look: Look) -> Iterator[Event]:
         for migration in look.migrations:
             if self.is_new(f"{migration.resource} from {migration.source}", migration.time):
-                vm = migration.resource.removeprefix("vm-")
+                vm = vm_name_of(migration.resource)
                 yield Event(VM_FAILED, f"{migration.text().rstrip('.')}.", subjects=(vm,))
 
     def _fencings(self, look: Look) -> Iterator[Event]:

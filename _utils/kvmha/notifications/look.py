@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from kvmha.core.names import vm_name_of
 from kvmha.core.values import timestamp
 from kvmha.pacemaker import format_attrd as attrd
 from kvmha.pacemaker.cib.history import FailedMigration
@@ -112,7 +113,7 @@ class Look:
         unclean = tuple(name for name, node in nodes.items() if node["unclean"])
         online = tuple(name for name in nodes if nodes[name]["online"] and name not in unclean)
         vms = {
-            item["id"].removeprefix("vm-"): item
+            vm_name_of(item["id"]): item
             for item in status["resources"]
             if (item["agent"] or "").endswith(":VirtualDomain")
         }

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
@@ -30,5 +31,5 @@ def conditions(_runner: Runner, root: Path, status: Mapping[str, Any]) -> list[C
             is_local=True,
         )
         for vm, cause in system_paused.by_other_causes(root).items()
-        if f"vm-{vm}" in resources
+        if vm_resource(vm) in resources
     ]

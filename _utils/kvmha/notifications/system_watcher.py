@@ -21,6 +21,7 @@ from typing import NoReturn
 from kvmha.agents.state import STORAGE_REPORT
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.history.entry import STOPPED
@@ -210,9 +211,9 @@ def _shortages(look: Look) -> dict[str, str]:
         room = system_room.counted()
     except (KvmhaError, OSError):  # the message then lacks this reason
         return {}
-    places = {f"vm-{vm}": hosts for vm, hosts in look.places.items()}
+    places = {vm_resource(vm): hosts for vm, hosts in look.places.items()}
     hosts = [host for host in look.online if host not in look.parked]
-    return {vm: room.shortage(f"vm-{vm}", places, hosts) for vm in look.down}
+    return {vm: room.shortage(vm_resource(vm), places, hosts) for vm in look.down}
 
 
 def observe(runner: Runner) -> tuple[ClusterState, str]:

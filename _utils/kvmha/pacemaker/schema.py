@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
+from kvmha.core.names import VM_PREFIX
 from kvmha.pacemaker.schema_parts import (
     NvSet,
     ResourceSet,
@@ -41,7 +42,7 @@ class Constraint:
     id: str = field("word", "Constraint id.", xml="@id", example="web-on-first")
     rsc: str | None = xml_attribute("Resource.", "@rsc", "web", (*_LOC, *_COLO, *_TICK))
     rsc_pattern: str | None = xml_attribute(
-        "Regular expression that selects resources.", "@rsc-pattern", "vm-.*", _LOC
+        "Regular expression that selects resources.", "@rsc-pattern", f"{VM_PREFIX}.*", _LOC
     )
     node: str | None = xml_attribute("Node.", "@node", "ha-host1", _LOC)
     with_rsc: str | None = xml_attribute("Resource to colocate with.", "@with-rsc", "db", _COLO)

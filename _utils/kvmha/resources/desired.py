@@ -142,7 +142,7 @@ def _former_fencing(spec: ClusterSpec) -> Iterator[Former]:
 def _former_params(spec: ClusterSpec) -> Iterator[Former]:
     """Yield the VMs' parameters for what is switched off; an earlier part would restart them."""
     for vm in spec.vms:
-        param = functools.partial(Former, f"vm-{vm.name}", "instance_attributes")
+        param = functools.partial(Former, vm.resource, "instance_attributes")
         if vm.monitor is None and spec.filesystem_of(vm) is not None:
             yield from (param(name, value) for name, value in vm_monitor.params(spec, vm).items())
         is_set = vm.monitor and vm.monitor.reboot_timeout is not None
@@ -156,8 +156,8 @@ def _former_params(spec: ClusterSpec) -> Iterator[Former]:
 
 def _families(spec: ClusterSpec) -> tuple[str, ...]:
     keys = ("prefer", "avoid", "pinned")
-    wishes = (f"location-vm-{vm.name}-{key}-" for vm in spec.vms for key in keys)
-    bases = [f"lockspace-vm-{vm.name}" for vm in spec.vms if spec.libvirt.locking != "auto"]
+    wishes = (f"location-{vm.resource}-{key}-" for vm in spec.vms for key in keys)
+    bases = [f"lockspace-{vm.resource}" for vm in spec.vms if spec.libvirt.locking != "auto"]
     bases += [f"device-{filesystem.resource}" for filesystem in spec.storage.filesystems]
     after = (f"{kind}-{base}" for base in bases for kind in ("order", "colocation"))
     return (*wishes, *after, *vms.FAMILIES, *placement.FAMILIES, *tiers.FAMILIES, UPLINK)

@@ -49,7 +49,7 @@ def with_stop_timeouts(plan: Plan, root: Any, vms: Sequence[Vm]) -> tuple[Plan, 
 
 
 def _primitives(root: Any, vms: Sequence[Vm]) -> Iterator[tuple[Vm, Any]]:
-    by_id = {f"vm-{vm.name}": vm for vm in vms}
+    by_id = {vm.resource: vm for vm in vms}
     for primitive in root.iterfind("configuration/resources//primitive"):
         if primitive.get("id") in by_id:
             yield by_id[primitive.get("id")], primitive

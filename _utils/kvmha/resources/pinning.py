@@ -27,7 +27,7 @@ def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
     if not (host := spec.only_host(vm)):
         return []
     elsewhere = Condition(attribute="#uname", operation="ne", value=host)
-    rule, resource = Rule(score="-INFINITY", conditions=(elsewhere,)), f"vm-{vm.name}"
+    rule, resource = Rule(score="-INFINITY", conditions=(elsewhere,)), vm.resource
     identity = f"location-{resource}-pinned-{host}"
     return [Constraint(kind="location", id=identity, rsc=resource, rules=(rule,))]
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from itertools import combinations
 
+from kvmha.core.names import vm_resource
 from kvmha.pacemaker.cib.document import ByMemory, Former
 from kvmha.pacemaker.schema import CibNode, Constraint
 from kvmha.pacemaker.schema_parts import NvSet
@@ -60,7 +61,7 @@ def by_memory(spec: ClusterSpec, own: Iterable[Constraint]) -> ByMemory | None:
     """Return the settings for measured hosts, given the constraints that kvmha writes."""
     if not is_measured(spec):
         return None
-    needs = {f"vm-{vm.name}": -(-need(spec, vm) // _MIB) for vm in spec.vms}
+    needs = {vm.resource: -(-need(spec, vm) // _MIB) for vm in spec.vms}
     tied = {rule.rsc for rule in own if rule.rsc in needs and rule.with_rsc in needs}
     is_needed = tied and _STICKINESS not in _names(spec.cib.rsc_defaults)
     firm = {name: _FIRM for name in needs if is_needed and name not in tied}
@@ -69,7 +70,7 @@ def by_memory(spec: ClusterSpec, own: Iterable[Constraint]) -> ByMemory | None:
 
 def former(spec: ClusterSpec, wanted: ByMemory | None) -> Iterator[Former]:
     """Yield the stickiness of the VMs that no longer need it."""
-    for name in (f"vm-{vm.name}" for vm in spec.vms):
+    for name in (vm.resource for vm in spec.vms):
         if wanted is None or name not in wanted.stickiness:
             yield Former(name, "meta_attributes", _STICKINESS, _FIRM)
 
@@ -136,9 +137,9 @@ def colocation(why: str, vm: str, other: str, score: str) -> Constraint:
     """Return what places ``vm`` with regard to ``other``."""
     return Constraint(
         kind="colocation",
-        id=f"colocation-{why}-vm-{vm}-vm-{other}",
-        rsc=f"vm-{vm}",
-        with_rsc=f"vm-{other}",
+        id=f"colocation-{why}-{vm_resource(vm)}-{vm_resource(other)}",
+        rsc=vm_resource(vm),
+        with_rsc=vm_resource(other),
         score=score,
     )
 

@@ -25,7 +25,7 @@ def resources(spec: ClusterSpec) -> list[Resource]:
 def leavers(spec: ClusterSpec) -> dict[str, bool]:
     """Return for each VM's resource whether it can leave a host without moving other VMs."""
     users = Counter(name for vm in spec.vms for name in _single_mounts(spec, vm))
-    vms = {f"vm-{vm.name}": vm for vm in spec.vms}
+    vms = {vm.resource: vm for vm in spec.vms}
     rules = (*placement.constraints(spec), *tiers.constraints(spec))
     tied = {name for it in rules if it.rsc in vms for name in (it.rsc, it.with_rsc)}
     return {

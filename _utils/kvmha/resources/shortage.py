@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from kvmha.core.errors import KvmhaError, Problem, Refused
+from kvmha.core.names import vm_name_of
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import room
 from kvmha.resources.transition.proposal import Proposal
@@ -35,7 +36,7 @@ def refuse(base: str, proposal: Proposal, leaving: Collection[str]) -> None:
     wanted = running | set(new.needs).difference(before.xpath("resources//primitive/@id"))
     places = {name: nodes for name, nodes in proposal.after.items() if name not in leaving}
     lines = [
-        f"there would be no memory for {name.removeprefix('vm-')}: {reason}"
+        f"there would be no memory for {vm_name_of(name)}: {reason}"
         for name in sorted(wanted.difference(leaving, after.xpath(_STOPPED)))
         if (reason := new.shortage(name, places, hosts))
     ]

@@ -89,7 +89,7 @@ def owners(spec: ClusterSpec) -> dict[str, str]:
 
 def of_vm(vm: Vm) -> tuple[str, ...]:
     """Return the ids of the resources that go with ``vm``, what stands on others first."""
-    return f"up-{vm.name}", f"vm-{vm.name}"
+    return f"up-{vm.name}", vm.resource
 
 
 def former(spec: ClusterSpec) -> frozenset[str]:

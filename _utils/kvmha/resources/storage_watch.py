@@ -70,7 +70,7 @@ def resources(spec: ClusterSpec) -> list[Resource]:
 
 def constraints(spec: ClusterSpec, vm: Vm) -> Iterator[Constraint]:
     """Yield the bans of ``vm`` from hosts that have lost one of its volumes or LUNs."""
-    return (_ban(f"vm-{vm.name}", each.name) for each in _block_storage(spec, vm))
+    return (_ban(vm.resource, each.name) for each in _block_storage(spec, vm))
 
 
 def mount_constraints(spec: ClusterSpec) -> Iterator[Constraint]:

@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import InvalidInput, KvmhaError
+from kvmha.core.names import VM_PREFIX
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import desired_xml, system_archive, system_cib
@@ -147,7 +148,8 @@ def _mounted_first(base: str, new: str) -> str:
     if not (added := set(cib.view(new).xpath(mounts)) - known):
         return new
     root = cib.parse(new)
-    for order in root.xpath("configuration/constraints/rsc_order[starts-with(@then, 'vm-')]"):
+    before_vms = f"configuration/constraints/rsc_order[starts-with(@then, '{VM_PREFIX}')]"
+    for order in root.xpath(before_vms):
         if order.get("first") in added and order.get("then") in known:
             order.getparent().remove(order)
     return xml_text.text_of(root)

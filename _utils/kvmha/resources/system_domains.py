@@ -8,6 +8,7 @@ from contextlib import suppress
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import once_per_look
+from kvmha.core.names import vm_resource
 from kvmha.resources.domains import PAGE, configs, file_name
 
 
@@ -50,7 +51,7 @@ def _configs(cib: str) -> dict[str, str]:
 
 
 def _is_ours(resource: str, config: str) -> bool:
-    return resource == f"vm-{file_name(config)}"
+    return resource == vm_resource(file_name(config))
 
 
 def _name_in(config: str) -> str:

@@ -16,6 +16,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
@@ -126,7 +127,7 @@ def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Pla
         change_live = partial(system_switch.apply, runner, removal.timeouts, on_progress)
         resources_system.apply(runner, removal.timeouts, switch_agents=change_live)
     # One change: Pacemaker begins nothing new until the stop that it has begun has ended.
-    resources = [f"vm-{vm.name}" for vm in removal.vms]
+    resources = [vm.resource for vm in removal.vms]
     mark = partial(leaving.stop, vms=removal.vms)
     edit = plain(runner, "stop the absent VMs", mark, *resources)
     stopped = transition(runner, edit, no_worse_than(removal.plan), on_progress)
@@ -141,7 +142,7 @@ def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Pla
 
 def _running(runner: Runner, vms: Sequence[Vm]) -> dict[str, list[str]]:
     """Return the hosts of those of ``vms`` that run."""
-    names = {f"vm-{vm.name}": vm.name for vm in vms}
+    names = {vm.resource: vm.name for vm in vms}
     active = (entry for entry in pacemaker.status(runner)["resources"] if entry["nodes"])
     return {names[entry["id"]]: entry["nodes"] for entry in active if entry["id"] in names}
 
@@ -159,9 +160,9 @@ def _refuse_unknown(spec: ClusterSpec, vm: Vm, ids: Sequence[str]) -> None:
     mounts, places = host.mounts(), [filesystem.mount for filesystem in spec.storage.filesystems]
     if any(place not in mounts or Path(place, vm.name).is_dir() for place in places):
         return
-    names = [identity.removeprefix("vm-") for identity in ids if identity.startswith("vm-")]
+    names = [vm_name_of(identity) for identity in ids if is_vm_resource(identity)]
     raise Refused(
-        f"{vm.name} is marked absent, but was not found: there is neither a resource vm-{vm.name} "
+        f"{vm.name} is marked absent, but was not found: there is neither a resource {vm.resource} "
         f"nor a directory under {', '.join(places)}",
         hint=f"{known(vm.name, names)}; if the VM is already deleted, remove it from vms",
     )

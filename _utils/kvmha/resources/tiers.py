@@ -43,7 +43,7 @@ def constraints(spec: ClusterSpec) -> Iterator[Constraint]:
             yield from _orders(tier, base, members)
         if tier.vip is not None and members:
             for vm in members:
-                yield from after(f"up-{vm.name}", f"vm-{vm.name}", "member")
+                yield from after(f"up-{vm.name}", vm.resource, "member")
             yield _where_one_is_up(tier, members)
 
 
@@ -102,7 +102,7 @@ def _orders(tier: Tier, base: Sequence[Vm], members: Sequence[Vm]) -> Iterator[C
 
 def _set(vms: Sequence[Vm], action: str, require_all: str | None = None) -> ResourceSet:
     return ResourceSet(
-        resources=tuple(f"vm-{vm.name}" for vm in vms),
+        resources=tuple(vm.resource for vm in vms),
         sequential="false",
         action=action,
         require_all=require_all,

@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from kvmha.agents.state import HAS_UPLINK
 from kvmha.core import typed_values
+from kvmha.core.names import VM_PREFIX, is_vm_resource, vm_name_of
 from kvmha.core.values import whole_seconds
 from kvmha.pacemaker.cib.document import UPLINK
 from kvmha.pacemaker.schema import Constraint
@@ -73,7 +74,7 @@ def _needs(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
         given = {**nvset.values, **{pair.name or "": pair.value or "" for pair in nvset.pairs}}
         if typed_values.same("boolean", scalar_text(given.get("symmetric-cluster", True)), "false"):
             return {}
-    return {f"vm-{vm.name}": names for vm in spec.vms if (names := networks(spec, vm))}
+    return {vm.resource: names for vm in spec.vms if (names := networks(spec, vm))}
 
 
 def resources(spec: ClusterSpec) -> list[Resource]:
@@ -98,8 +99,8 @@ def constraints(spec: ClusterSpec, others: Iterable[Constraint]) -> list[Constra
     groups = {vm: _group(names) for vm, names in _needs(spec).items() if vm not in fixed}
     rules = []
     for group in sorted(set(groups.values())):
-        names = "|".join(sorted(vm.removeprefix("vm-") for vm in groups if groups[vm] == group))
-        pattern = f"^vm-({names.replace('.', '[.]')})$"
+        names = "|".join(sorted(vm_name_of(vm) for vm in groups if groups[vm] == group))
+        pattern = f"^{VM_PREFIX}({names.replace('.', '[.]')})$"
         rules.append(replace(_bonus(group, group, BONUS), rsc_pattern=pattern))
     # Pacemaker subtracts a share of a VM's scores from those of the VM that it avoids. That one
     # would be drawn to the host without the link, so it gets the share back.
@@ -115,7 +116,7 @@ def _apart(constraints: Iterable[Constraint]) -> Iterator[tuple[str, str, str, i
     for each in {each.id: each for each in constraints}.values():
         vm, avoided = each.rsc or "", each.with_rsc or ""
         weight = re.fullmatch(r"-(?:INFINITY|([0-9]+))", each.score or "")
-        if weight and vm.startswith("vm-") and avoided.startswith("vm-"):
+        if weight and is_vm_resource(vm) and is_vm_resource(avoided):
             yield each.id, vm, avoided, min(int(weight[1] or _INFINITY), _INFINITY)
 
 

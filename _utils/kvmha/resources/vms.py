@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kvmha.agents.state import NO_STARTS
+from kvmha.core.names import VM_PREFIX
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
 from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP
@@ -77,7 +78,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
         op("migrate_from", duration(vm.migrate_from_timeout or vm.start_timeout)),
     )
     return Resource(
-        id=f"vm-{vm.name}",
+        id=vm.resource,
         agent=AGENT,
         params=values(
             {
@@ -112,7 +113,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
 
 def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
     """Return where and after what the resource of ``vm`` runs."""
-    resource = f"vm-{vm.name}"
+    resource = vm.resource
     constraints = on_filesystems(spec, vm)
     for disk in vm.disks:
         base = lvm.base(spec, disk.volume) if disk.volume else None
@@ -136,7 +137,7 @@ def keep_in_place() -> Constraint:
     return Constraint(
         kind="location",
         id=KEEP,
-        rsc_pattern="^vm-.*",
+        rsc_pattern=f"^{VM_PREFIX}.*",
         rules=(Rule(score="INFINITY", conditions=(failed,)),),
     )
 
@@ -144,14 +145,14 @@ def keep_in_place() -> Constraint:
 def avoid_sick_hosts() -> Constraint:
     """Return the rule that bans VMs from a sick host, unless their stickiness keeps them there."""
     rule = Rule(score="-1", conditions=(Condition(attribute=NO_STARTS, operation="defined"),))
-    return Constraint(kind="location", id=AVOID_SICK, rsc_pattern="^vm-.*", rules=(rule,))
+    return Constraint(kind="location", id=AVOID_SICK, rsc_pattern=f"^{VM_PREFIX}.*", rules=(rule,))
 
 
 def on_filesystems(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
     """Return the constraints for the filesystems of the folder, the leases and the disks."""
     home, leases = spec.filesystem_of(vm), spec.lockspace
     assert home is not None  # _vm has asked for the folder on it
-    constraints = after(f"vm-{vm.name}", home.resource, "storage")
+    constraints = after(vm.resource, home.resource, "storage")
     if leases is not None and leases != home:
         constraints += on_lockspace(vm, leases)
     for other in spec.filesystems_of_disks(vm):
@@ -161,17 +162,17 @@ def on_filesystems(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
 
 def on_lockspace(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
     """Return the constraints for leases on another filesystem than the folder of ``vm``."""
-    return after(f"vm-{vm.name}", filesystem.resource, "lockspace")
+    return after(vm.resource, filesystem.resource, "lockspace")
 
 
 def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
     """Return what ties ``vm`` to a filesystem that holds a disk of it, and not its folder."""
-    return after(f"vm-{vm.name}", filesystem.resource, f"disk-{filesystem.name}")
+    return after(vm.resource, filesystem.resource, f"disk-{filesystem.name}")
 
 
 def _has_own(spec: ClusterSpec, vm: Vm, action: str, ours: int) -> bool:
     """Return True if ``cib`` sets another timeout; the agent then divides that time itself."""
-    overrides = (item for item in flatten(spec.cib.resources) if item.id == f"vm-{vm.name}")
+    overrides = (item for item in flatten(spec.cib.resources) if item.id == vm.resource)
     timeouts = (each.timeout for item in overrides for each in item.ops if each.name == action)
     return any(duration_of(str(timeout)) != ours for timeout in timeouts if timeout)
 

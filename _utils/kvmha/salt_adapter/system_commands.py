@@ -12,6 +12,7 @@ from typing import Any
 
 from kvmha.core import read_only, secrets, serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_name_of
 from kvmha.history.caller import Caller
 from kvmha.history.entry import COMMAND, DONE, FAILED, REFUSED
 from kvmha.history.system_recording import Recording, harmless, local_user
@@ -62,7 +63,7 @@ class Command(Recording):
     def concerns(self, data: object) -> None:
         """List the command under each VM that ``data`` names, by itself or as a resource."""
         words = re.findall(r"[\w.-]+", " ".join(_texts(data)))
-        named = {*words, *(it.removeprefix("vm-") for it in words)} & self._former_names.keys()
+        named = {*words, *(vm_name_of(it) for it in words)} & self._former_names.keys()
         vms = tuple(sorted(named.union(self.entry.vms)))
         former = {vm: names for vm in vms if (names := self._former_names.get(vm))}
         before, self.entry = self.entry, replace(self.entry, vms=vms, former_names=former)

@@ -13,7 +13,7 @@ from typing import TypeVar
 from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.names import is_selector
+from kvmha.core.names import is_selector, vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import is_file_name, rounded_size
 from kvmha.pacemaker import system as pacemaker
@@ -82,7 +82,7 @@ def plan(
     text = (
         "has the distribution's agent until a deployment: a migration during its backup restarts it"
     )
-    return todo.noted(*(f"{vm} {text}" for vm in names if f"vm-{vm}" in stock))
+    return todo.noted(*(f"{vm} {text}" for vm in names if vm_resource(vm) in stock))
 
 
 @lasts

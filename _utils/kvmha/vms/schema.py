@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
+from kvmha.core.names import vm_resource
 from kvmha.schema.classes import vocabulary
 from kvmha.schema.fields import Removable, allow, field, optional_field, part, parts, section, state
 from kvmha.vm_backup.schema import VmBackup
@@ -320,6 +321,11 @@ class Vm(Removable):
     monitor_timeout: int = field(
         "duration", "Timeout of the monitor operation.", default=60_000, example="60s"
     )
+
+    @property
+    def resource(self) -> str:
+        """The id of the VM's resource in Pacemaker."""
+        return vm_resource(self.name)
 
     @property
     def first_name(self) -> str:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from kvmha.core import files, values
 from kvmha.core.errors import Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.disks.sources import sources
@@ -110,7 +111,7 @@ def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path])
                 f"to remove {vm} from the cluster, add {{name: {vm}, state: absent}} to vms and "
                 "deploy"
             )
-            raise Refused(f"{user} uses {name}", hint=hint if user == f"vm-{vm}" else "")
+            raise Refused(f"{user} uses {name}", hint=hint if user == vm_resource(vm) else "")
 
 
 def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str]]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvmha.agents.state import UNCHECKED
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
@@ -19,11 +20,13 @@ def record(runner: Runner, vms: Sequence[str], end: int | None) -> None:
     verb = f"--update={end}" if end else "--delete"
     for host in root.xpath("status/node_state[@join='member']/@uname"):
         for vm in vms:
-            runner.run(["attrd_updater", f"--name={UNCHECKED}vm-{vm}", f"--node={host}", verb])
+            runner.run(
+                ["attrd_updater", f"--name={UNCHECKED}{vm_resource(vm)}", f"--node={host}", verb]
+            )
 
     def missing() -> str:
         ends = history.suspended_checks(document.parse(pacemaker.require_cib(runner)), 0)
-        late = (vm for vm in vms if ends.get(f"vm-{vm}") != end)
+        late = (vm for vm in vms if ends.get(vm_resource(vm)) != end)
         return "; ".join(f"Pacemaker has not recorded the change for {vm}" for vm in late)
 
     eventually(missing, timeout=60, interval=0.2)

@@ -57,8 +57,8 @@ def prepare(here: Here, arguments: Facts) -> Prepared:
     healing = (
         f"timeout 20 {_VIRSH} migrate-setspeed {shlex.join([vm.name, speed])}\n"
         "systemctl --quiet is-active pacemaker || return 0\n"
-        f"crm_resource --resource {shlex.quote(f'vm-{vm.name}')} --clear || return 1\n"
-        f"attrd_updater --name {shlex.quote(f'kvmha-keep-vm-{vm.name}')} --delete\n"
+        f"crm_resource --resource {shlex.quote(vm.resource)} --clear || return 1\n"
+        f"attrd_updater --name {shlex.quote(f'kvmha-keep-{vm.resource}')} --delete\n"
     )
     return Prepared(
         {"vm": vm.name, "target": others[0], "speed": speed},

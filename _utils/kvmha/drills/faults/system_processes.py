@@ -11,6 +11,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.drills.faults import healing
 from kvmha.drills.faults.healing import Piece
@@ -65,7 +66,9 @@ def prepare_guest(here: Here, arguments: Facts) -> Prepared:
     vm = arguments["vm"]
     text = (files.read(GUESTS / f"{vm}.pid") or "").strip()
     if not text.isdigit() or not _is_guest(int(text), vm):
-        raise KvmhaError(f"{vm} is not running on {here.node}", hint=f"crm_resource -W -r vm-{vm}")
+        raise KvmhaError(
+            f"{vm} is not running on {here.node}", hint=f"crm_resource -W -r {vm_resource(vm)}"
+        )
     does = f"send SIGKILL to the QEMU process of {vm} (pid {text})"
     return Prepared({"pid": int(text), "vm": vm}, (does,))
 

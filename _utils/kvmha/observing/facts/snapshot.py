@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.unknown import Unknown
 from kvmha.corosync.quorum import Partition
 from kvmha.observing.facts import aspects, flat
@@ -182,7 +183,7 @@ class Snapshot:
 
     def is_excused(self, resource: str) -> bool:
         """Return True if no job waits for ``resource``: it is ``excused``, or a task has it."""
-        vm = resource.removeprefix("vm-")
+        vm = vm_name_of(resource)
         jobs = (tasks.jobs.get(vm, "") for tasks in self.each(aspects.Tasks).values())
         return resource in self.excused or any(map(is_blocking, jobs))
 
@@ -309,14 +310,14 @@ class Snapshot:
 
     def resource_of(self, vm: str) -> str:
         """Return the id of the resource that runs ``vm``, or would."""
-        own = f"vm-{vm}"
+        own = vm_resource(vm)
         if own not in self.adopted and self.has_resource(own):
             return own
         return next((resource for resource, name in self.adopted.items() if name == vm), own)
 
     def vm_of(self, resource: str) -> str:
         """Return the VM that ``resource`` runs; nothing for other resources."""
-        own = resource.removeprefix("vm-") if resource.startswith("vm-") else ""
+        own = vm_name_of(resource) if is_vm_resource(resource) else ""
         return self.adopted.get(resource, own)
 
     def backups_of(self, vm: str) -> History | None:

@@ -6,6 +6,7 @@ import time
 from functools import partial
 
 from kvmha.core.in_parallel import at_once
+from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
 from kvmha.host import system as host
@@ -29,7 +30,7 @@ def configuration(look: Look) -> Configuration:
     monitored = tuple(name for name, script in scripts.items() if f'"{script}"' in text)
     if monitored and (live := query(look.runner)):
         suspended = suspended_checks(cib.parse(live), time.time())
-        monitored = tuple(name for name in monitored if f"vm-{name}" not in suspended)
+        monitored = tuple(name for name in monitored if vm_resource(name) not in suspended)
     return Configuration(monitored, counted(), ordinary_memory())
 
 
@@ -61,8 +62,8 @@ def overrides(look: Look, crm: Crm | Unknown) -> Overrides | Unknown:
     has_any = cib_marks.marks(cib.parse(require_cib(look.runner)))
     by_operators = minion.salt["pacemaker.marks"](minion.document) if has_any else ()
     by_pillar = (
-        {"code": STOPPED, "about": f"vm-{vm.name}", "text": f"the pillar keeps {vm.name} stopped"}
+        {"code": STOPPED, "about": vm.resource, "text": f"the pillar keeps {vm.name} stopped"}
         for vm in look.spec.vms
-        if vm.stopped and crm.resources.get(f"vm-{vm.name}") == ()
+        if vm.stopped and crm.resources.get(vm.resource) == ()
     )
     return Overrides((*by_operators, *by_pillar))

@@ -77,7 +77,7 @@ def notes(
     room = {name: amount for name, amount in known.items() if name not in away}
     if len(known) < len(memory) or len(room) < 2:
         return []
-    wanted = [vm for vm in spec.vms if not (vm.stopped or snapshot.is_stopped(f"vm-{vm.name}"))]
+    wanted = [vm for vm in spec.vms if not (vm.stopped or snapshot.is_stopped(vm.resource))]
     places, listed = snapshot.places, []
     for lost in room:
         remaining = {name: amount for name, amount in room.items() if name != lost}

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.errors import Problem
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change
 from kvmha.core.printable import some
 from kvmha.core.unknown import Unknown
@@ -129,9 +130,9 @@ def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Pro
     """Yield the guests with ``heartbeat: serial`` that wrote nothing between two looks."""
     waiting = pinned.waiting(spec, now)
     for vm in with_serial(spec):
-        is_expected = not now.is_stopped(f"vm-{vm}") and not now.is_excused(f"vm-{vm}")
+        is_expected = not now.is_stopped(vm_resource(vm)) and not now.is_excused(vm_resource(vm))
         if is_expected and vm not in waiting and not _has_written(before, now, vm):
-            beat, hosts = now.heartbeat(vm), now.hosts(vm) or now.unconfirmed(f"vm-{vm}")
+            beat, hosts = now.heartbeat(vm), now.hosts(vm) or now.unconfirmed(vm_resource(vm))
             text = (
                 f"the heartbeat is not advancing (last value: {'none' if beat is None else beat})"
             )

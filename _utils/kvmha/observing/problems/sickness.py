@@ -36,7 +36,7 @@ def is_visible(snapshot: Snapshot) -> bool:
 def sick(spec: ClusterSpec, snapshot: Snapshot) -> set[str]:
     """Return the resources with problems, except the VMs that wait for a shared filesystem."""
     mounts = {mount for host in snapshot.each(Host).values() for mount in host.mounts}
-    stores = ((f"vm-{vm.name}", spec.filesystem_of(vm)) for vm in spec.vms)
+    stores = ((vm.resource, spec.filesystem_of(vm)) for vm in spec.vms)
     waiting = {name for name, it in stores if it and it.is_shared and it.mount not in mounts}
     return {problem.resource for problem in of_vms(spec, snapshot)} - waiting
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from kvmha.core.errors import Problem
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import restart_command
 from kvmha.observing.facts.aspects import Adoption, Catalogues, Hypervisor, Restarts, Tasks, known
 from kvmha.observing.facts.snapshot import Snapshot
@@ -40,7 +41,7 @@ def places(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield VMs and addresses that are in transition, nowhere, paused, or misplaced."""
     if not any(node.runs_pacemaker for node in status.snapshot.nodes):
         return
-    with_installer = {f"vm-{vm.name}" for vm in spec.vms if vm.install.is_unattended}
+    with_installer = {vm.resource for vm in spec.vms if vm.install.is_unattended}
     for place in (*status.vms, *status.addresses):
         label = f"address {place.address}" if place.address else place.name
         if transition := status.snapshot.transition(place.resource):
@@ -115,7 +116,7 @@ def _down(spec: ClusterSpec, status: Status, place: Place, label: str) -> Iterat
     if label in pinned.waiting(spec, status.snapshot):
         return
     if not status.snapshot.is_stopped(place.resource):
-        subject = place.name if place.resource == f"vm-{place.name}" else place.resource
+        subject = place.name if place.resource == vm_resource(place.name) else place.resource
         code = "ADDRESS_DOWN" if place.address else "VM_DOWN"
         hint = f"salt-run kvmha.explain {subject}"
         text = f"{label} is not running"
@@ -145,7 +146,7 @@ def resources(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             if bad:
                 text = f"resource {name} is {' and '.join(bad)}"
                 yield Problem("", text, "", "RESOURCE_FAILED", _if_service(status, name))
-    outlooks, vms = _outlooks(status), {f"vm-{vm.name}": vm.name for vm in spec.vms}
+    outlooks, vms = _outlooks(status), {vm.resource: vm.name for vm in spec.vms}
     for failure in status.failures:
         name, outlook = outlooks.get(failure, ("", ACTION_FAILED))
         hint = f"fix the cause, then crm_resource --cleanup{f' --resource {name}' if name else ''}"

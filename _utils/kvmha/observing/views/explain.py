@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.names import is_vm_resource, vm_resource
 from kvmha.core.serialize import to_dict
 from kvmha.core.typed_values import INFINITY, score_text
 from kvmha.core.values import canonical
@@ -62,13 +63,13 @@ def explain(cib: Any, simulation: Any, vm: str) -> Explanation:
     """
     reading, scores = Reading(cib), parse(simulation)
     by_config = (resource for resource, path in configs(cib).items() if file_name(path) == vm)
-    names = (f"vm-{vm}", vm, *by_config)
+    names = (vm_resource(vm), vm, *by_config)
     name = next((name for name in names if reading.resource(name) is not None), "")
     if not name:
-        known = [resource for resource in scores.now if resource.startswith("vm-")]
+        known = [resource for resource in scores.now if is_vm_resource(resource)]
         hint = f"choose from {', '.join(known)}; " if known else ""
         hint += "salt-run kvmha.deploy adds a VM that is new in the pillar"
-        return Explanation(vm, f"the cluster has no resource vm-{vm} (hint: {hint})")
+        return Explanation(vm, f"the cluster has no resource {vm_resource(vm)} (hint: {hint})")
     inside = reading.primitives(name)
     if inside != [name]:
         return Explanation(

@@ -151,7 +151,7 @@ def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
             for flag in ("standby", "maintenance", "pending", "unclean")
         ),
     )
-    here = [vm.name for vm in spec.vms if observed.node in _hosts(pacemaker, f"vm-{vm.name}")]
+    here = [vm.name for vm in spec.vms if observed.node in _hosts(pacemaker, vm.resource)]
     yield _gauge("kvmha_vms", "VMs that Pacemaker runs on this node.", len(here))
     yield Metric(
         "kvmha_vm_active",

@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from kvmha.config_backup.system_master import store_of
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
@@ -17,7 +18,7 @@ def deleted_vms(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> dic
 
     A VM that a deployment removed, and that is back in the pillar, is not among them.
     """
-    missing = {vm.name for vm in cluster.vms if not snapshot.has_resource(f"vm-{vm.name}")}
+    missing = {vm.name for vm in cluster.vms if not snapshot.has_resource(vm.resource)}
     deleted: dict[str, str] = {}
     if not (missing and snapshot.trusted):
         return deleted
@@ -27,7 +28,7 @@ def deleted_vms(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> dic
             objects = store.load(backup)
             entries = json.loads(objects.get("pillar", "{}")).get("vms") or ()
             missing &= {vm.get("name") for vm in entries if vm.get("state") != "absent"}
-            found = {vm for vm in missing if f' id="vm-{vm}"' in objects.get("cib", "")}
+            found = {vm for vm in missing if f' id="{vm_resource(vm)}"' in objects.get("cib", "")}
             deleted |= dict.fromkeys(found, backup)
             if not (missing := missing - found):
                 break

@@ -10,6 +10,7 @@ from lxml.builder import E
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history, settings
@@ -55,7 +56,7 @@ def release(here: NodeContext, name: str, approved: Plan) -> Plan:
     done = transition(here.runner, edit, no_worse_than(approved), here.tell)
     root, status = parse(pacemaker.require_cib(here.runner)), pacemaker.status(here.runner)
     failed = _failed(root, storage.filesystem(here.cluster, name))
-    if down := [it.removeprefix("vm-") for it in failed if not retries.hosts(status, it)]:
+    if down := [vm_name_of(it) for it in failed if not retries.hosts(status, it)]:
         text = f"the check of {name} has ended, but {', '.join(down)} failed to start"
         raise KvmhaError(text, hint=f"salt-run kvmha.explain {down[0]}")
     return done

@@ -13,6 +13,7 @@ from typing import Any
 from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_plan, restarts
 from kvmha.deployment.stages import before_start, steps
@@ -191,7 +192,7 @@ def _in_the_way(job: Job, todo: Plan) -> list[tuple[str, str, str]]:
     found = (
         (it.name, vm, work) for it in job.cluster.nodes for vm, work in _jobs(job, it.name).items()
     )
-    return [it for it in found if f"vm-{it[1]}" in todo.placement and gives_way(it[2])]
+    return [it for it in found if vm_resource(it[1]) in todo.placement and gives_way(it[2])]
 
 
 def _ending_jobs(job: Job, node: str) -> list[Step]:

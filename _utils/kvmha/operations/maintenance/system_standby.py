@@ -9,6 +9,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
@@ -129,7 +130,7 @@ def _propose(runner: Runner, switches: Sequence[Switch], base: str) -> Proposal:
         raise Refused("\n".join(reasons), hint="salt-run kvmha.explain NAME shows why")
     for item in proposal.expected:
         if item.action.resource in proposal.services and item.cost > Disruption.RELOAD:
-            name = item.action.resource.removeprefix("vm-")
+            name = vm_name_of(item.action.resource)
             changes = [_with_impact(change, name, item.cost) for change in changes]
     leaving = (name for name, nodes in proposal.before.items() if emptied & {*nodes, ""})
     todo = proposal.priced(()).plan
@@ -140,7 +141,7 @@ def _propose(runner: Runner, switches: Sequence[Switch], base: str) -> Proposal:
 
 def _fates_of_pinned(todo: Plan, pins: Mapping[str, str], emptied: set[str]) -> Iterator[str]:
     for resource, (_, after) in todo.placement.items():
-        vm, host = resource.removeprefix("vm-"), pins.get(resource)
+        vm, host = vm_name_of(resource), pins.get(resource)
         if host in emptied:
             yield f"{vm} is pinned to {host}, and stays down until that host is in service again"
         elif host in after:

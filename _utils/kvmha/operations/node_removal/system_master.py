@@ -12,6 +12,7 @@ from typing import Any
 
 from kvmha.core import records
 from kvmha.core.errors import Refused, texts
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
@@ -178,7 +179,7 @@ def _retire(job: Job, removal: _Removal) -> Step:
 def _pinned(standby: Plan, nodes: Collection[str]) -> list[str]:
     """Return the VMs that would wait for a node that never returns."""
     return [
-        f"{resource.removeprefix('vm-')} is still pinned to {before[0]} (hint: put that node back "
+        f"{vm_name_of(resource)} is still pinned to {before[0]} (hint: put that node back "
         "into nodes, and deploy the change of the VM first)"
         for resource, (before, after) in standby.placement.items()
         if not after and {*before} & {*nodes}

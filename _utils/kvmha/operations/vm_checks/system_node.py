@@ -6,6 +6,7 @@ import time
 from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import duration, utc
 from kvmha.jobs.system_vm_power import primitive
@@ -23,7 +24,7 @@ def plan(here: NodeContext, vms: tuple[str, ...], seconds: int) -> Plan:
     suspended = history.suspended_checks(root, time.time())
     length = duration(seconds * 1000) if seconds % 60 else f"{seconds // 60}min"
     for vm in vms:
-        if not seconds and f"vm-{vm}" not in suspended:
+        if not seconds and vm_resource(vm) not in suspended:
             notes.append(f"the checks of {vm} are not suspended")
         elif seconds and not primitive(root, vm).xpath(_CHECKS):
             notes.append(f"{vm} has no guest checks")

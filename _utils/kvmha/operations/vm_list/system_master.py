@@ -41,8 +41,8 @@ def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
         """Once Pacemaker's view is there, the other nodes only add details."""
         if not (view := (seen := snapshot(answers)).quorate_view):
             return {}
-        hosts = {host for vm in named for host in seen.active_on(f"vm-{vm.name}")}
-        idle = (vm for vm in named if not seen.active_on(f"vm-{vm.name}"))
+        hosts = {host for vm in named for host in seen.active_on(vm.resource)}
+        idle = (vm for vm in named if not seen.active_on(vm.resource))
         if not is_at_rest(view, named) or any(
             _details(seen, answers, it).used is None for it in idle
         ):

@@ -53,7 +53,7 @@ def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
         node = replace(node, schedule=more.schedule, adoption=more.adoption)
     seen = Snapshot(0, (node,))
     running = [vm.name for vm in named if seen.hosts(vm.name)]
-    idle = (vm for vm in named if not seen.active_on(f"vm-{vm.name}") and vm.name not in running)
+    idle = (vm for vm in named if not seen.active_on(vm.resource) and vm.name not in running)
     stored = [
         vm for vm in idle if (it := here.cluster.filesystem_of(vm)) and node.has_mounted(it.mount)
     ]
@@ -64,7 +64,7 @@ def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
 
 def is_at_rest(view: Crm, vms: Sequence[Vm]) -> bool:
     """Return True if each of ``vms`` runs or is kept stopped, and nothing is under way."""
-    names = (f"vm-{vm.name}" for vm in vms)
+    names = (vm.resource for vm in vms)
     is_due = any(bool(view.resources.get(name)) == (name in view.stopped) for name in names)
     return not (is_due or view.transitions)
 

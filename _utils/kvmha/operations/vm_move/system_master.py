@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.jobs.system_focus import Focus
 from kvmha.jobs.system_job import Job, refuse
@@ -56,7 +57,7 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
     todo = job.ask(_leader(job, job.hosts(vms)), system_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
-    is_begun = any(job.snapshot.transition(f"vm-{vm}") for vm in vms)
+    is_begun = any(job.snapshot.transition(vm_resource(vm)) for vm in vms)
     if not is_begun and failing_moves(
         job, todo, offers=job.answered(offer, question), unheard=unheard
     ):

@@ -9,6 +9,7 @@ from functools import partial
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.system_vm_power import folders_in
@@ -35,7 +36,7 @@ def plan(here: NodeContext, vms: tuple[str, ...], to: str) -> Plan:
             hint = f"to move it, set pinned_to: {to} without prefer and avoid, then run {DEPLOY}"
             raise Refused(f"{vm} is pinned to {host}", hint=hint)
     proposal = _propose(here, vms, to, pacemaker.require_cib(here.runner))
-    moving = (here.vm(vm) for vm in vms if proposal.before.get(f"vm-{vm}") != (to,))
+    moving = (here.vm(vm) for vm in vms if proposal.before.get(vm_resource(vm)) != (to,))
     ended = [line for vm in moving for line in refuse_busy(here.cluster.folder_of(vm))]
     if proposal.plan:
         _refuse_return(here, proposal.new, vms, to)
@@ -49,14 +50,14 @@ def move(here: NodeContext, vms: tuple[str, ...], to: str, approved: Plan) -> Pl
     with vm_locks(folders_in(here, approved), f"a move to {to}"):
         done = transition(here.runner, edit, no_worse_than(approved), here.tell)
     for vm in vms:
-        if (hosts := done.placement[f"vm-{vm}"][1]) != (to,):
+        if (hosts := done.placement[vm_resource(vm)][1]) != (to,):
             text = f"{vm} did not arrive on {to}: it runs on {', '.join(hosts) or 'no node'}"
             raise KvmhaError(text, hint=f"salt-run kvmha.explain {vm}")
     return done
 
 
 def _propose(here: NodeContext, vms: tuple[str, ...], to: str, base: str) -> Proposal:
-    root, targets = cib.parse(base), {f"vm-{vm}": to for vm in vms}
+    root, targets = cib.parse(base), {vm_resource(vm): to for vm in vms}
     until = time.time() + steering.seconds(root, targets)
     proposal = simulation.propose(here.runner, base, lambda new: steering.send(new, targets, until))
     proposal = replace(proposal, subjects=tuple(targets))
@@ -91,7 +92,7 @@ def _refuse_return(here: NodeContext, steered: str, vms: tuple[str, ...], to: st
     steering.forget(root)
     after = crm_simulate.expected(simulation.simulate(here.runner, xml_text.text_of(root)))
     for vm in vms:
-        if to not in after.get(f"vm-{vm}", ()):
+        if to not in after.get(vm_resource(vm), ()):
             hint = f"change its prefer in the pillar; see salt-run kvmha.explain {vm}"
             raise Refused(f"Pacemaker would move {vm} away from {to} again", hint=hint)
 
@@ -140,4 +141,4 @@ def cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
 
 def _migrations(here: NodeContext, vms: tuple[str, ...]) -> dict[str, history.Activity]:
     begun = history.under_way(cib.parse(pacemaker.require_cib(here.runner)), time.time())
-    return {vm: it for vm in vms for it in begun if it.target and it.resource == f"vm-{vm}"}
+    return {vm: it for vm in vms for it in begun if it.target and it.resource == vm_resource(vm)}

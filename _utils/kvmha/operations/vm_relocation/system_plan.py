@@ -65,10 +65,10 @@ def _plans(here: NodeContext) -> Iterator[Plan]:
     seen = of_crm_mon(status)
     first = leader([node.name for node in spec.nodes], seen.online, seen.flags)
     for vm in due:
-        hosts, machine = retries.hosts(status, f"vm-{vm.name}"), machine_of(here, vm.name)
+        hosts, machine = retries.hosts(status, vm.resource), machine_of(here, vm.name)
         if (hosts or [first])[0] != here.node:
             continue
-        is_held = any(not it["managed"] for it in retries.instances(status, f"vm-{vm.name}"))
+        is_held = any(not it["managed"] for it in retries.instances(status, vm.resource))
         if is_held and not folders.begun(spec.folder_of(vm)):  # else by its own switch
             yield Plan(notes=(f"{vm.name} stays in {machine.folder} while it is unmanaged",))
         elif hosts or machine.is_kept_stopped() or is_half_restarted(machine):
@@ -87,7 +87,7 @@ def is_half_restarted(machine: Machine) -> bool:
     """Return True if an interrupted move keeps the VM stopped."""
     root = cib.parse(pacemaker.require_cib(machine.runner))
     has_begun = folders.begun(str(machine.folder)) and not machine.is_kept_stopped()
-    return bool(has_begun) and steering.is_stopped(root, f"vm-{machine.vm.name}", time.time())
+    return bool(has_begun) and steering.is_stopped(root, machine.vm.resource, time.time())
 
 
 def of_vm(machine: Machine) -> Plan:

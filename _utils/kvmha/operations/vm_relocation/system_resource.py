@@ -10,6 +10,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -32,8 +33,8 @@ _SAVE_SECONDS = 60
 
 def stop(runner: Runner, vm: str, seconds: float) -> Edit:
     """Return the edit that keeps ``vm`` stopped for ``seconds`` from now."""
-    ban = partial(steering.keep_stopped, resource=f"vm-{vm}", until=time.time() + seconds)
-    return plain(runner, f"stop {vm}", ban, f"vm-{vm}", is_task=True)
+    ban = partial(steering.keep_stopped, resource=vm_resource(vm), until=time.time() + seconds)
+    return plain(runner, f"stop {vm}", ban, vm_resource(vm), is_task=True)
 
 
 def point_stopped(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[], None]) -> None:
@@ -42,12 +43,12 @@ def point_stopped(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[],
     def edit(root: Any) -> None:
         status = pacemaker.status(runner)
         is_sure = status["quorate"] and not any(it["unclean"] for it in status["nodes"].values())
-        if not is_sure or any(it["active"] for it in retries.instances(status, f"vm-{vm.name}")):
+        if not is_sure or any(it["active"] for it in retries.instances(status, vm.resource)):
             raise Refused(f"{vm.name} may be running, and stays in its folder", hint=DEPLOY)
         check()
         _point(root, spec, vm)
 
-    transition(runner, plain(runner, f"move {vm.name}", edit, f"vm-{vm.name}", is_task=True))
+    transition(runner, plain(runner, f"move {vm.name}", edit, vm.resource, is_task=True))
 
 
 def point_running(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[], None]) -> None:
@@ -58,7 +59,7 @@ def point_running(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[],
         check()
         _point(root := cib.parse(base), spec, vm)
         text = xml_text.text_of(root)
-        if system_switch.send(runner, base, switch.Edited(text, text, (), (), (f"vm-{vm.name}",))):
+        if system_switch.send(runner, base, switch.Edited(text, text, (), (), (vm.resource,))):
             return
     raise KvmhaError(f"the CIB was changed by other clients {TRIES} times", hint=DEPLOY)
 

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.names import VM_PREFIX, vm_resource
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.desired import QEMU_LOGS
 
@@ -45,8 +46,8 @@ class Substitution:
 
     def in_cib(self, root: Any) -> None:
         """Rename the VM's resources in the CIB ``root``; they keep all settings and constraints."""
-        resources = {kind: f"{kind}-{self.old}" for kind in ("vm", "up")}
-        word = re.compile(rf"(?<![^-])(vm-|up-){re.escape(self.old)}(?![^-.])")
+        resources = {"vm": vm_resource(self.old), "up": f"up-{self.old}"}
+        word = re.compile(rf"(?<![^-])({VM_PREFIX}|up-){re.escape(self.old)}(?![^-.])")
         ids = {
             old: word.sub(rf"\g<1>{self.new}", old)
             for owner in root.xpath(f"{_PRIMITIVES} | {_CONSTRAINTS}", **resources)

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.operations.vm_rename import system_files as rename_files
 from kvmha.operations.vm_rename.substitution import Substitution
@@ -63,10 +64,10 @@ def rename(here: NodeContext, vm: str, approved: Plan) -> Plan:
             _require_off(here, job.old)
             _switch(job, root)
 
-        edit = plain(runner, f"rename {job.old}", switch, f"vm-{vm}")
+        edit = plain(runner, f"rename {job.old}", switch, vm_resource(vm))
         done = transition(runner, edit, no_worse_than(approved), here.tell)
         rename_files.write(replace(job, is_done=True))
-    if job.starts and not retries.hosts(pacemaker.status(runner), f"vm-{vm}"):
+    if job.starts and not retries.hosts(pacemaker.status(runner), vm_resource(vm)):
         hint = f"salt-run kvmha.explain {vm}"
         raise KvmhaError(f"{vm} has its new name, but has not started", hint=hint)
     return Plan(todo.changes, notes=done.notes, placement=done.placement)
@@ -74,7 +75,7 @@ def rename(here: NodeContext, vm: str, approved: Plan) -> Plan:
 
 def _plan(here: NodeContext, job: Rename) -> tuple[Rename, Plan]:
     """Return ``job`` with its ``starts``, and its plan; Pacemaker rehearses both edits."""
-    base, old, new = pacemaker.require_cib(here.runner), f"vm-{job.old}", f"vm-{job.new}"
+    base, old, new = pacemaker.require_cib(here.runner), vm_resource(job.old), vm_resource(job.new)
     change, root = Change(Action.UPDATE, f"vm:{job.new}", job.old, job.new), cib.parse(base)
     if (primitive := _primitive(root, job.old)) is None:
         _require_off(here, job.old)
@@ -108,7 +109,7 @@ def _stop(here: NodeContext, job: Rename) -> Edit:
         if (primitive := _primitive(root, job.old)) is not None:
             settings.mark_stopped(primitive)
 
-    return plain(here.runner, f"stop {job.old}", mark, f"vm-{job.old}")
+    return plain(here.runner, f"stop {job.old}", mark, vm_resource(job.old))
 
 
 def _switch(job: Rename, root: Any) -> None:
@@ -119,12 +120,14 @@ def _switch(job: Rename, root: Any) -> None:
 
 
 def _primitive(root: Any, vm: str) -> Any:
-    return root.find(f"configuration/resources//primitive[@id='vm-{vm}']")
+    return root.find(f"configuration/resources//primitive[@id='{vm_resource(vm)}']")
 
 
 def _require_off(here: NodeContext, vm: str) -> None:
     status = pacemaker.status(here.runner)
     is_sure = status["quorate"] and not any(it["unclean"] for it in status["nodes"].values())
-    may_run = any(it["active"] or not it["managed"] for it in retries.instances(status, f"vm-{vm}"))
+    may_run = any(
+        it["active"] or not it["managed"] for it in retries.instances(status, vm_resource(vm))
+    )
     if not is_sure or may_run or Libvirt(here.runner, here.uri).is_active(vm):
         raise Refused(f"{vm} may be running, or is unmanaged", hint=_STATUS)

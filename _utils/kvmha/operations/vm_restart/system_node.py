@@ -16,6 +16,7 @@ from typing import Any
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.jobs.system_vm_power import cut_power
@@ -65,7 +66,7 @@ def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
     the VM, not start it there, or not leave it there.
     """
     base = pacemaker.require_cib(runner)
-    root, resource, why = cib.parse(base), f"vm-{vm}", f"salt-run kvmha.explain {vm}"
+    root, resource, why = cib.parse(base), vm_resource(vm), f"salt-run kvmha.explain {vm}"
     leftovers, status = steering.leftovers(root, resource), pacemaker.status(runner)
     pinned = [item.source for item in history.failed_migrations(root) if item.resource == resource]
     hosts = retries.hosts(status, resource) or pinned
@@ -151,7 +152,7 @@ def apply(
     If this process dies, the VM starts after ``seconds``. ``force`` cuts its power, if it runs
     here. Raises KvmhaError when the VM did not stop or did not start.
     """
-    resource, began, stopped = f"vm-{vm}", time.monotonic(), Plan()
+    resource, began, stopped = vm_resource(vm), time.monotonic(), Plan()
     approved = no_worse_than(todo)
     try:
         if todo.placement:

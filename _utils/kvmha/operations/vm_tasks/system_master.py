@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from kvmha.calls.system_node_calls import vm_named, vms_named
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.printable import table
 from kvmha.core.values import age
@@ -62,12 +63,12 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
         it
         for it in found
         if (it.task.kind, it.task.state) == (INSTALLATION, INTERRUPTED)
-        and not job.snapshot.active_on(f"vm-{it.task.vm}")
+        and not job.snapshot.active_on(vm_resource(it.task.vm))
     ]
     busy = {
         it.task.vm
         for it in running + killed + installers
-        if not job.snapshot.transition(f"vm-{it.task.vm}")
+        if not job.snapshot.transition(vm_resource(it.task.vm))
     }
     if others := tuple(vm for vm in vms if vm not in busy):
         plans.append(job.ask(job.leader(), vm_move.plan_cancel if test else vm_move.cancel, others))

@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.agents.state import ARRIVING, KEEP, UNCHECKED
 from kvmha.core import printable
+from kvmha.core.names import vm_name_of
 
 _MEMBERS = "status/node_state[@join='member'][@crmd='online' or @crmd > 0]"
 _PINS = f"{_MEMBERS}/transient_attributes/*/nvpair[starts-with(@name, '{KEEP}')]"
@@ -38,7 +39,7 @@ class FailedMigration:
 
     def text(self) -> str:
         """Return the failure as a sentence."""
-        name = self.resource.removeprefix("vm-")
+        name = vm_name_of(self.resource)
         return f"{name} did not migrate from {self.source} to {self.target}: {self.reason}"
 
 
@@ -54,7 +55,7 @@ class Activity:
     def text(self) -> str:
         """Return ``web1 is starting on ha-host1``."""
         where = f"from {self.node} to {self.target}" if self.target else f"on {self.node}"
-        return f"{self.resource.removeprefix('vm-')} is {self.state} {where}"
+        return f"{vm_name_of(self.resource)} is {self.state} {where}"
 
 
 def suspended_checks(root: Any, now: float) -> dict[str, int]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.core import typed_values
+from kvmha.core.names import vm_name_of
 from kvmha.core.values import age, boolean, canonical_name, timestamp, utc
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.address import address
@@ -266,7 +267,7 @@ def _pins(root: Any) -> Iterator[Mark]:
     """Yield a mark for each VM that the agent keeps on its host after a failed migration."""
     for item in sorted(history.failed_migrations(root), key=lambda item: item.resource):
         where = f"cib:status/{item.source}/pin/{item.resource}"
-        again = f"salt-run kvmha.move_vm {item.resource.removeprefix('vm-')} to={item.target}"
+        again = f"salt-run kvmha.move_vm {vm_name_of(item.resource)} to={item.target}"
         detail = f"at {utc(item.time)}; it stays there until it stops, or until: {again}"
         yield Mark(
             where, "MIGRATION_FAILED", item.text(), item.resource, detail, "", "", lasting=False
@@ -275,7 +276,7 @@ def _pins(root: Any) -> Iterator[Mark]:
 
 def _suspensions(root: Any, now: float) -> Iterator[Mark]:
     for resource, end in history.suspended_checks(root, now).items():
-        vm, where = resource.removeprefix("vm-"), f"cib:status/unchecked/{resource}"
+        vm, where = vm_name_of(resource), f"cib:status/unchecked/{resource}"
         detail = f"until {utc(end)}, or until: salt-run kvmha.suspend_checks {vm} duration=0"
         event = f"the guest checks of {vm} are suspended"
         yield Mark(where, "CHECKS_SUSPENDED", event, "", detail, "", "", lasting=False)

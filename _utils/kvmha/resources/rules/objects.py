@@ -66,7 +66,7 @@ class Objects:
         places |= lvm.places(spec)
         places |= dict.fromkeys(("kvmha-retry", "kvmha-retry-clone"), "storage")
         for index, vm in enumerate(spec.vms):
-            for resource in (f"vm-{vm.name}", f"up-{vm.name}"):
+            for resource in (vm.resource, f"up-{vm.name}"):
                 places.setdefault(resource, f"vms[{index}]")
         for index, tier in enumerate(spec.tiers):
             for resource in (f"vip-{tier.name}", *tiers.orders(tier)):

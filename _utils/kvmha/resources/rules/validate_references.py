@@ -48,7 +48,7 @@ def constraints_name_resources(objects: Objects) -> Iterator[Problem]:
     misspelt names are found before they are applied.
     """
     known = {*objects.resources, *(tag.id for tag in objects.cib.tags)}
-    known |= {f"vm-{vm.name}" for vm in objects.spec.vms}  # those without a filesystem too
+    known |= {vm.resource for vm in objects.spec.vms}  # those without a filesystem too
     names = _Names(known)
     for place, constraint in objects.constraints:
         for key, name in _named(constraint):

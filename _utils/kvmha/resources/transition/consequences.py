@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption
 from kvmha.pacemaker.cib.about import object_id
 from kvmha.pacemaker.format_crm_simulate import Action
@@ -174,7 +175,7 @@ def with_costs(
     """
 
     def victim(resource: str) -> str:
-        return owners.get(resource, resource.removeprefix("vm-"))
+        return owners.get(resource, vm_name_of(resource))
 
     listed = list(changes)
     subjects = [set(map(victim, about.get(object_id(change.address), ()))) for change in listed]

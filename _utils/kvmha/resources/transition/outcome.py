@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Plan
 from kvmha.pacemaker.cib import history
 from kvmha.pacemaker.cib.history import FailedMigration
@@ -28,7 +29,7 @@ def of(
     ``first`` and ``last`` are the CIB before and after. Raises KvmhaError if a VM has fared worse
     than expected, and MigrationFailed for ``failures``.
     """
-    names = sorted(it for it in proposal.resources if it in proposal.services or it[:3] == "vm-")
+    names = sorted(it for it in proposal.resources if it in proposal.services or is_vm_resource(it))
     placement = {name: (proposal.before.get(name, ()), places.get(name, ())) for name in names}
     notes = list(_whereabouts(proposal, names, places))
     harm = dict(_harm(proposal, first, last, places))
@@ -39,7 +40,7 @@ def of(
         if places.get(name) and not proposal.after.get(name) and proposal.before.get(name):
             harm[name] = f"{_name(proposal, name)} has not stopped"
     if harm:
-        hint = f"salt-run kvmha.explain {next(iter(harm)).removeprefix('vm-')}"
+        hint = f"salt-run kvmha.explain {vm_name_of(next(iter(harm)))}"
         raise KvmhaError("\n".join([*harm.values(), *notes]), hint=hint)
     return replace(without_forecast(proposal), placement=placement).noted(*notes)
 
@@ -53,7 +54,7 @@ def without_forecast(proposal: Proposal) -> Plan:
 
 def _name(proposal: Proposal, resource: str) -> str:
     service = proposal.services.get(resource)
-    return service.name if service else resource.removeprefix("vm-")
+    return service.name if service else vm_name_of(resource)
 
 
 def _whereabouts(proposal: Proposal, resources: Collection[str], places: Places) -> Iterator[str]:

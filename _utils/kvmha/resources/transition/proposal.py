@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import StalePlan
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption, Placement, Plan
 from kvmha.pacemaker.format_crm_simulate import Action
 from kvmha.resources.transition import consequences
@@ -66,7 +67,7 @@ class Proposal:
         listed = list(changes)
         noticed = [item for item in self.expected if item.action.resource in self.services]
         for item in noticed:
-            name = item.action.resource.removeprefix("vm-")
+            name = vm_name_of(item.action.resource)
             own = [place for place, change in enumerate(listed) if change.address == f"vm:{name}"]
             for place in own or range(len(listed)):
                 listed[place] = listed[place].hitting(name, item.cost)

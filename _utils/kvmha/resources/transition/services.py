@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.names import vm_name_of
 from kvmha.core.values import boolean, milliseconds, whole_seconds
 from kvmha.pacemaker.cib.read import amount
 
@@ -63,7 +64,7 @@ def of_cib(root: Any) -> dict[str, Service]:
         resource = primitive.get("id")
         agent = primitive.get("type") or templates.get(primitive.get("template"))
         if agent in (_MACHINE, *_ADDRESSES):
-            name = resource.removeprefix("vm-") if agent == _MACHINE else f"address {resource}"
+            name = vm_name_of(resource) if agent == _MACHINE else f"address {resource}"
             times = (_stop_timeout(primitive), starts.get(resource, 0))
             services[resource] = Service(name, agent == _MACHINE, *times, _is_forced(primitive))
     return services

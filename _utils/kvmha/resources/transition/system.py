@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, TimedOut
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -172,7 +173,7 @@ class _Run:
         scheduled: Mapping[str, transitions.Transition] = {}
         with suppress(KvmhaError):  # a CIB with faults, which the edit may correct
             scheduled = transitions.scheduled(simulate(self.runner, self.text))
-        lines = [it.text(_name(name)) for name, it in scheduled.items() if not it.is_stop]
+        lines = [it.text(vm_name_of(name)) for name, it in scheduled.items() if not it.is_stop]
         by_now = history.under_way(parse(system_cib.require_cib(self.runner)), time.time())
         return self._begun(_is_start) or lines or [it.text() for it in by_now if _is_start(it)]
 
@@ -215,14 +216,14 @@ class _Run:
             if history.is_electing(self.last):
                 return [_ELECTION]
             if unknown := history.unprobed(self.last, self.first).intersection(resources):
-                return [f"{_name(name)} is about to be probed" for name in sorted(unknown)]
+                return [f"{vm_name_of(name)} is about to be probed" for name in sorted(unknown)]
             result = simulate(self.runner, self.text)
             self.places = crm_simulate.running(result.find("cluster_status"))
             for item in history.failed_migrations(self.last):  # blocked, it shows on both nodes
                 if item.source in self.places.get(item.resource, ()):
                     self.places[item.resource] = (item.source,)
             scheduled = transitions.scheduled(result).items()
-            return [item.text(_name(name)) for name, item in scheduled if name in resources]
+            return [item.text(vm_name_of(name)) for name, item in scheduled if name in resources]
 
         if resources:
             self._wait(left, resources)
@@ -302,7 +303,3 @@ def _is_start(activity: history.Activity) -> bool:
 
 def _differ(old: Any, new: Any, path: str) -> bool:
     return text_of(old.find(path)) != text_of(new.find(path))
-
-
-def _name(resource: str) -> str:
-    return resource.removeprefix("vm-")

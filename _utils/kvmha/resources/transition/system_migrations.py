@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.agents.state import CANCEL, PROGRESS
+from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
@@ -74,7 +75,7 @@ def describe(runner: Runner, activity: Activity) -> str:
     """Return ``activity`` as text; for a migration, with the share of memory that has arrived."""
     if activity.state != "migrating" or (percent := progress(runner, activity)) is None:
         return activity.text()
-    cancel = f"salt-run kvmha.cancel {activity.resource.removeprefix('vm-')}"
+    cancel = f"salt-run kvmha.cancel {vm_name_of(activity.resource)}"
     done = f"{max(percent // _STEP * _STEP, 1)} %" if percent else "the target prepares"
     return f"{activity.text()}: {done} (to cancel: {cancel})"
 

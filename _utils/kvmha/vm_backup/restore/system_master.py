@@ -8,6 +8,7 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.allowance import AllowanceLike
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.system_job import Job, refuse
 from kvmha.jobs.system_runner import Step, Work, command_line, run
@@ -40,7 +41,7 @@ def apply(
 def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     name, snapshot = request.name, job.snapshot
     is_listed = any(vm.name == name for vm in job.cluster.vms)
-    managed = snapshot.active_on(f"vm-{name}") if is_listed else ()
+    managed = snapshot.active_on(vm_resource(name)) if is_listed else ()
     hint = "(hint: shut it down there, or restore with to=NAME)"
     others = [host for host in snapshot.hosts(name) if host not in managed]
     refuse([f"{name} runs on {host}, and not as a VM of the pillar {hint}" for host in others])

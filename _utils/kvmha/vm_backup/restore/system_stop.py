@@ -120,7 +120,7 @@ def _refuse_gone(here: NodeContext, work: Restore, status: Mapping[str, Any]) ->
 
 
 def _resources(status: Mapping[str, Any], work: Restore) -> list[Mapping[str, Any]]:
-    return retries.instances(status, f"vm-{work.vm.name}")
+    return retries.instances(status, work.vm.resource)
 
 
 def _has_writer(path: Path) -> bool:

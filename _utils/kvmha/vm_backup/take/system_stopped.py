@@ -68,7 +68,7 @@ def opened(
 def _signs_of_life(runner: Runner, vm: Vm, disks: list[Disk]) -> set[str]:
     """Return what changes when the VM runs on any node: its last operations, and its files."""
     text = pacemaker.query(runner)
-    signs = set(cib.parse(text).xpath(_STARTS, id=f"vm-{vm.name}")) if text else set()
+    signs = set(cib.parse(text).xpath(_STARTS, id=vm.resource)) if text else set()
     times = (Path(disk.path).stat().st_mtime_ns for disk in disks if not disk.is_block)
     return {*signs, *map(str, times)}
 

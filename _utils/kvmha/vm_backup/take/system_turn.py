@@ -9,6 +9,7 @@ from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.wait import pause
 from kvmha.pacemaker import system as pacemaker
 from kvmha.vm_backup.format_records import BACKUP
@@ -25,7 +26,7 @@ _DONE = {BACKUP: "backed up", CLONE: "cloned"}
 
 def hosts_of(status: Mapping[str, Any], vm: str) -> list[str] | None:
     """Return where Pacemaker's ``status`` has ``vm``; None if it has no such resource."""
-    found = [resource for resource in status["resources"] if resource["id"] == f"vm-{vm}"]
+    found = [resource for resource in status["resources"] if resource["id"] == vm_resource(vm)]
     return [node for it in found if it["active"] for node in it["nodes"]] if found else None
 
 
@@ -37,8 +38,8 @@ def require(here: NodeContext, vm: Vm, kind: str = BACKUP) -> bool:
         reason = f"{here.node} has no quorum"
     elif status["nodes"].get(here.node, {}).get("standby"):
         reason = f"{here.node} is in standby"
-    elif f"vm-{vm.name}" in status["transitions"]:
-        reason = f"it is {status['transitions'][f'vm-{vm.name}']['state']}"
+    elif vm.resource in status["transitions"]:
+        reason = f"it is {status['transitions'][vm.resource]['state']}"
     elif set(hosts) - {here.node}:
         reason = f"it runs on {', '.join(hosts)} now"
     elif not Path(xml_path(here.cluster, vm)).exists():

@@ -236,13 +236,13 @@ def plan(
     if here.persistent or not here.placed:
         steps.append(Change(Action.CREATE, f"{at}:xml", None, domain_desired.xml_path(spec, vm)))
     held = " (unmanaged until Pacemaker finds it running)" if live else ""
-    resource = Change(Action.CREATE, f"{at}:resource", None, f"vm-{vm.name}{held}")
+    resource = Change(Action.CREATE, f"{at}:resource", None, f"{vm.resource}{held}")
     gone = Change(Action.DELETE, f"{at}:definition", f"defined in libvirt on {host}", None)
     added, removed = [] if here.resource else [resource], [gone] if here.persistent else []
     steps += [*added, *removed] if live else [*removed, *added]
     if here.resource == "unmanaged" or (added and live):
         steps.append(Change(Action.UPDATE, f"{at}:managed", False, True))
-    adopted = [] if steps else [f"{vm.name} is adopted: the cluster manages it as vm-{vm.name}"]
+    adopted = [] if steps else [f"{vm.name} is adopted: the cluster manages it as {vm.resource}"]
     return Plan(tuple(steps), fingerprint((host, here.xml, here.state, live)), (*adopted, *notes))
 
 

@@ -123,7 +123,7 @@ def _folders_of_guests(spec: ClusterSpec) -> list[str]:
 def _tie(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
     """Let VMs run only where both filesystems are mounted: a host may need either."""
     known = set(parse(pacemaker.require_cib(runner)).xpath("configuration//primitive/@id"))
-    vms = sorted(known.intersection(f"vm-{vm.name}" for vm in spec.vms))
+    vms = sorted(known.intersection(vm.resource for vm in spec.vms))
     pairs = (after(vm, it.resource, f"leases-{it.name}") for vm in vms for it in filesystems)
     tie(runner, [it for pair in pairs for it in pair])
 

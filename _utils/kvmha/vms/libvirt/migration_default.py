@@ -37,7 +37,7 @@ def resolved(spec: ClusterSpec) -> ClusterSpec:
     """
     unset = [vm for vm in spec.vms if vm.migrate is None and not _lack_of_transport(spec)]
     own = _configured_in_cib(spec)
-    able = [vm for vm in unset if f"vm-{vm.name}" not in own and not _own_obstacle(spec, vm)]
+    able = [vm for vm in unset if vm.resource not in own and not _own_obstacle(spec, vm)]
     live = frozenset(vm.name for vm in able)
     with_tpm = frozenset(vm.name for vm in able if _has_tpm(spec, vm))
     vms = tuple(replace(vm, migrate=vm.migrate or vm.name in live) for vm in spec.vms)
@@ -59,7 +59,7 @@ def obstacle(spec: ClusterSpec, vm: Vm) -> str:
         )
     if vm.migrate:
         return ""
-    if f"vm-{vm.name}" in _configured_in_cib(spec):
+    if vm.resource in _configured_in_cib(spec):
         return "allow-migrate under cib decides"
     return _own_obstacle(spec, vm) or _lack_of_transport(spec) or "it has migrate: false"
 

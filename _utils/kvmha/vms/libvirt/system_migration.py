@@ -28,7 +28,7 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
     if not spec.moves:
         return []
     objects = Objects(spec)
-    resources = (objects.resources.get(f"vm-{vm.name}") for vm in spec.vms if vm.migrate)
+    resources = (objects.resources.get(vm.resource) for vm in spec.vms if vm.migrate)
     used = {objects.parameter(it.resource, "migrate_options") for it in resources if it}
 
     def error(options: str) -> str:

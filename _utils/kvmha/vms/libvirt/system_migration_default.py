@@ -7,6 +7,7 @@ from functools import partial
 
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
+from kvmha.core.names import vm_resource
 from kvmha.host import system as host
 from kvmha.host.system_homes import wanted
 from kvmha.pacemaker.cib import document as cib
@@ -39,7 +40,7 @@ def on_this_host(spec: ClusterSpec) -> ClusterSpec:
     if unread:
         root = cib.parse(host.cib() or cib.EMPTY)
         for name in unread:
-            setting = root.xpath(_SETTING, id=f"vm-{name}")
+            setting = root.xpath(_SETTING, id=vm_resource(name))
             seen[name] = setting == "false" if setting else name in spec.tpm_vms
     return replace(spec, restarting_vms=frozenset(filter(seen.get, seen)))
 

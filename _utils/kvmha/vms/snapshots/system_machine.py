@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
+from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
@@ -75,7 +76,7 @@ class Machine:
         if (root := self.guest.root()) is not None:
             return root
         name = self.vm.name
-        instances = retries.instances(pacemaker.status(self.runner), f"vm-{name}")
+        instances = retries.instances(pacemaker.status(self.runner), vm_resource(name))
         if not instances or any(item["active"] for item in instances) or not self.is_kept_stopped():
             hint = f"if it has moved, repeat the command; else salt-run kvmha.stop_vm {name}"
             raise Refused(f"{name} is neither running on this node nor stopped", hint=hint)
@@ -84,7 +85,7 @@ class Machine:
     def is_kept_stopped(self) -> bool:
         """Return True if Pacemaker is told not to run the VM."""
         root = cib.parse(pacemaker.require_cib(self.runner))
-        return {role.lower() for role in root.xpath(_ROLE, id=f"vm-{self.vm.name}")} == {"stopped"}
+        return {role.lower() for role in root.xpath(_ROLE, id=self.vm.resource)} == {"stopped"}
 
     def chain(self, disk: Element) -> list[layers.Layer]:
         """Return the files of ``disk``, from the top to its base."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from kvmha.core.names import vm_name_of
 from kvmha.core.values import age, rounded_size, timestamp, utc
 from kvmha.history.entry import merged
 from kvmha.history.query import sentence
@@ -227,7 +228,7 @@ class Overview:
         for failure in status.failures:
             text, _, when = failure.rpartition(", ")
             if time := timestamp(when):
-                name = failed.get(failure, "").removeprefix("vm-")
+                name = vm_name_of(failed.get(failure, ""))
                 yield time, f"Failed: {text}.", VM_FAILED, f" {name} on "
         for node, host in status.snapshot.each(Host).items():
             for vm, cut in host.power_cuts.items():

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.corosync.quorum import Partition
 from kvmha.observing.facts.aspects import Crm, Membership, Network, Schedule, Storage, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
@@ -101,10 +102,10 @@ def between(
 def _transitions(before: Snapshot | None, now: Snapshot) -> Iterator[Event]:
     resources = {name for view in now.views.values() for name in view.transitions}
     resources |= {name for it in now.each(Schedule).values() for name in it.scheduled}
-    for resource in sorted(name for name in resources if name.startswith("vm-")):
+    for resource in sorted(name for name in resources if is_vm_resource(name)):
         old, new = before and before.transition(resource), now.transition(resource)
         if new and not (old and old.state == new.state):
-            yield Event(now.time, resource.removeprefix("vm-"), new.text("").lstrip())
+            yield Event(now.time, vm_name_of(resource), new.text("").lstrip())
 
 
 def _partitions(before: Snapshot | None, now: Snapshot) -> Iterator[Event]:
