@@ -1,18 +1,14 @@
-"""Make a Salt extension of this checkout: the library, and a file root for the master."""
+"""Add the master's file root to the package that pyproject.toml describes."""
 
 from __future__ import annotations
 
-import re
 import shutil
 from pathlib import Path
 
-from setuptools import find_packages, setup
+from setuptools import setup
 from setuptools.command.build_py import build_py
 
 HERE = Path(__file__).parent
-VERSION = re.search(
-    r'^__version__ = "(.+)"$', (HERE / "_utils/kvmha/__init__.py").read_text(), re.MULTILINE
-)[1]
 FOLDERS = (
     *("_modules", "_states", "_runners", "_pillar", "_executors"),
     *("_bin", "_utils/kvmha", "salt/kvmha"),
@@ -37,26 +33,6 @@ class BuildWithFileRoot(build_py):
         shutil.copytree(HERE / "pillar/examples", package / "examples")
 
 
-setup(
-    name="kvmha",
-    version=VERSION,
-    description="From bare hosts with a shared SAN to a validated cluster of virtual machines",
-    long_description=(HERE / "README.md").read_text(encoding="utf-8"),
-    long_description_content_type="text/markdown",
-    license_files=["LICENSE*"],
-    python_requires=">=3.10",
-    install_requires=["argcomplete>=3", "lxml", "PyYAML"],
-    extras_require={
-        "libvirt": ["libvirt-python"],  # on nodes; virsh is used without it
-        "report": ["drawsvg>=2.4"],  # on the master: salt-run kvmha.report path=...
-        "watch": ["rich>=13"],  # on the master: salt-run kvmha.watch
-    },
-    packages=find_packages("_utils"),
-    package_dir={"": "_utils"},
-    cmdclass={"build_py": BuildWithFileRoot},
-    entry_points={
-        "console_scripts": ["kvmha = kvmha.cli.system_main:main"],
-        "salt.loader": ["kvmha = kvmha.loader:dirs"],
-    },
-    zip_safe=False,
-)
+# The license is here because no form of it in pyproject.toml suits all of setuptools>=68: a string
+# needs version 77, which deprecates the table and the classifier.
+setup(license="Apache-2.0", cmdclass={"build_py": BuildWithFileRoot})

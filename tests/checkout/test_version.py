@@ -17,6 +17,7 @@ def test_only_the_library_names_the_version():
         "packaging",
         "scripts",
         "formulas",
+        "pyproject.toml",
         "setup.py",
         "README.md",
         "docs/*.md",
