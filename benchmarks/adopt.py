@@ -21,8 +21,8 @@ from kvmha.vms.adopt.system_originals import Originals
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import ADOPTION
-from tests.contract import libvirtd
-from tests.contract.two_libvirts import pillar_of
+from tests.support.real import libvirtd
+from tests.support.real.two_libvirts import pillar_of
 
 OURS, PEER = "kvmha", "virsh blockcopy"
 _DOMAIN = """<domain type="qemu"><name>old1</name><memory unit="MiB">32</memory>

@@ -26,8 +26,8 @@ from kvmha.vms import desired_monitor
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.schema import Vm
 from lab.guest import boot_sector
-from tests.contract import cluster_of_one
-from tests.contract.firmware_hosts import VIRSH, libvirt
+from tests.support.real import cluster_of_one
+from tests.support.real.firmware_hosts import VIRSH, libvirt
 
 EXAMPLE = Path(__file__).parent.parent / "pillar/examples/lab.sls"
 CREATE, DOMSTATE = "virsh create", "virsh domstate"

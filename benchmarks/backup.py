@@ -20,7 +20,7 @@ from benchmarks.figures import Target, ratio, table
 from benchmarks.forked import forked
 from kvmha.core import files
 from kvmha.core.values import MIB
-from tests.backup_site import Site, run, site
+from tests.support.backup_site import Site, run, site
 
 CONVERT, HASHED = "qemu-img convert", "qemu-img convert, SHA-256"
 FULL, UNCHANGED = "kvmha, full", "kvmha, unchanged"

@@ -14,7 +14,7 @@ from kvmha.core import files
 from kvmha.core.runner import Result
 from kvmha.core.wait import eventually
 from kvmha.pacemaker import system as pacemaker
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 ROOT = Path(__file__).resolve().parent.parent
 LONGEST = 900  # seconds that one command may take

@@ -28,7 +28,7 @@ from kvmha.core.wait import eventually, pause
 from kvmha.operations.vm_snapshot import system_node as node
 from kvmha.vms.domain import overlays
 from lab.guest import SECTOR, Label, To, assemble
-from tests.contract.snapshot_site import Site, opened
+from tests.support.real.snapshot_site import Site, opened
 
 EXAMPLE = Path(__file__).parent.parent / "pillar/examples/lab.sls"
 SMALL, LARGE = 64 * MIB, 1 << 40

@@ -18,7 +18,7 @@ from lab import cache
 
 from kvmha.core import files  # isort: skip - importing lab has put it on the path
 
-FAILURES = "KVMHA_FAILURES"  # names the file to which tests/failures.py appends
+FAILURES = "KVMHA_FAILURES"  # names the file to which tests/support/failures.py appends
 _UNINTERRUPTED = b"KVMHA_UNINTERRUPTED=1"  # see need_packages in setup.sh
 _CLEANUP_SECONDS = 20  # for pytest to thaw filesystems and detach loop devices
 _ENDING = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 
 @pytest.fixture

@@ -10,9 +10,9 @@ from kvmha.schema.fields import class_of, default_of, fields_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rules import RULES
 from scripts.pillar_page import example_line
-from tests.check_all import check_all
 from tests.conftest import ROOT
-from tests.unit.schema.test_schema import mistakes
+from tests.support.check_all import check_all
+from tests.unit.model.test_json_schema import mistakes
 
 
 def paths_to_fields():

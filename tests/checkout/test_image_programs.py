@@ -6,9 +6,9 @@ import ast
 import re
 from pathlib import Path
 
-from tests.check_all import check_all
 from tests.checkout.test_layers import SALT_FOLDERS, nodes, python_files, short
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 PROGRAM = (
     r"(?:qemu-(?:img|nbd|io|storage-daemon)|nbdkit|guest(?:fish|mount)"

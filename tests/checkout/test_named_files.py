@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 PAGES = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "formulas").rglob("*.md")]
 CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")

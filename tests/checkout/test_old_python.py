@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import ast
 
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 FOLDERS = ("_modules", "_states", "_runners")
 FILES = [path for folder in FOLDERS for path in sorted((ROOT / folder).glob("*.py"))]

@@ -8,9 +8,9 @@ import sys
 import pytest
 
 from kvmha.pillar import load
-from tests.check_all import check_all
 from tests.conftest import ROOT
 from tests.pieces.catalog import ALL, LONG
+from tests.support.check_all import check_all
 
 SITES = {piece.name: piece.site for piece in ALL if piece.site}
 

@@ -6,9 +6,9 @@ import ast
 import re
 
 from kvmha.core import limits
-from tests.check_all import check_all
 from tests.checkout.test_layers import SALT_FOLDERS, python_files, short
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 XML = re.compile(
     r"^(from|import) (xml(?!\.sax\.saxutils)|lxml\.(objectify|html))\b"

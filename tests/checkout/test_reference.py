@@ -16,8 +16,8 @@ from kvmha.spec import json_schema as schema
 from kvmha.spec.cluster import ClusterSpec
 from scripts import codes_page
 from scripts import pillar_page as reference
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 
 def test_generated_files_are_current(tmp_path):

@@ -6,8 +6,8 @@ import re
 from pathlib import Path
 
 from lab import recipe
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 LOCKED = {path.name: path for path in sorted(recipe.REQUIREMENTS.glob("*.txt"))}
 LOCKED["docs"] = ROOT / "docs/requirements.txt"

@@ -24,23 +24,32 @@ FILES = sorted(
 )
 # Keys without a case, and why.
 EXCEPTIONS = {
-    "ClusterSpec.firewalld": "tests/contract/test_firewalld.py needs a real one",
+    "ClusterSpec.firewalld": "tests/contract/stack/host/test_firewall.py needs a real one",
     "Cluster.former_names": "tests/long/test_settings_live.py needs a cluster to rename",
-    "ClusterSpec.as_found": "tests/unit/corosync/test_corosync_as_found.py makes its pillars",
-    "ClusterSpec.backups": "tests/contract/test_backup.py: a limit, no part of a document",
+    "ClusterSpec.as_found": (
+        "tests/unit/operations/cluster/adoption/test_desired.py makes its pillars"
+    ),
+    "ClusterSpec.backups": (
+        "tests/contract/operations/cluster/config_backup/test_restore.py:"
+        " a limit, no part of a document"
+    ),
     "Storage.dlm_protocol": "tests/long/test_settings_live.py needs a running DLM",
-    "Consent.adopt": "tests/contract/test_whose_disk.py needs real disks",
+    "Consent.adopt": "tests/contract/stack/disks/test_whose_disk.py needs real disks",
     "Deadlines.packages": "tests/long/test_maintenance_live.py needs an update that hangs",
     "Deadlines.reboot": "tests/long/test_maintenance_live.py needs a host that reboots",
-    "Monitor.reboot_timeout": "tests/unit/vms/test_guest_monitor.py makes its pillars",
-    "Sbd.watchdog_device": "tests/contract/test_sbd_node.py needs a real device",
-    "Time.max_skew": "tests/unit/health/test_gates.py: a limit of a gate, no part of a document",
-    "Vm.state": "tests/contract/test_vm_leaves.py: a VM leaves a cluster that has it",
+    "Monitor.reboot_timeout": "tests/unit/stack/vms/test_desired_monitor.py makes its pillars",
+    "Sbd.watchdog_device": "tests/contract/stack/fencing/test_sbd_node.py needs a real device",
+    "Time.max_skew": (
+        "tests/unit/observing/problems/test_gates.py: a limit of a gate, no part of a document"
+    ),
+    "Vm.state": (
+        "tests/contract/stack/resources/test_system_removal.py: a VM leaves a cluster that has it"
+    ),
     **dict.fromkeys(
         ("ClusterSpec.allow", "Vm.allow"),
         "tests/salt/test_allow.py: what a run may do, no part of a document",
     ),
-    "Deadlines.failover": "tests/unit/health/test_gates.py: how long gates wait",
+    "Deadlines.failover": "tests/unit/observing/problems/test_gates.py: how long gates wait",
 }
 
 

@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 
-from tests.check_all import check_all
 from tests.checkout.test_layers import SALT_FOLDERS, python_files, short
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 # Phrases that are values: they are shown as they are.
 VALUES = {

@@ -6,9 +6,9 @@ import ast
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.check_all import check_all
 from tests.checkout.test_layers import SALT_FOLDERS
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 FOLDERS = ("_utils", *SALT_FOLDERS, "lab", "benchmarks")
 SCRIPTS = ("scripts/generate", "scripts/pictures")

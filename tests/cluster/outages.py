@@ -17,11 +17,11 @@ from kvmha.notifications.desired import UNIT
 from kvmha.notifications.system_state import STATE
 from lab import control
 from lab.model import MASTER_ADDRESS
-from tests import receivers
 from tests.cluster import uplinks
 from tests.cluster.promises import Disruptions
 from tests.cluster.story import Story
 from tests.pieces.pillars import WEBHOOK_PORT
+from tests.support import receivers
 
 DISKS = ("sbd", "vmstore")
 PARTS = ("ha-host1", "ha-host2", "ha-host3", "switch", "san")  # that a blackout takes

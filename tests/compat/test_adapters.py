@@ -25,7 +25,7 @@ from tests.fleet.minions import finished_job
 from tests.simulated.conftest import site_with  # noqa: F401 - a fixture
 from tests.simulated.real_modules import salt_module
 from tests.simulated.simulated_world import SimulatedWorld
-from tests.unit.master.test_failover_proof import Nodes
+from tests.unit.operations.deployment.test_system_failover import Nodes
 
 GRAINS = {"os": "Debian", "os_family": "Debian", "osrelease": "12", "osmajorrelease": 12}
 

@@ -22,7 +22,7 @@ from kvmha.pillar import load, load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
 from kvmha.resources import system as resources_system
-from tests import round_trip
+from tests.support import round_trip
 
 ROOT = Path(__file__).parents[2]
 TEXTS = ("", " ", "0", "-1", "INFINITY", "true", "²", "😀", "a:b", "a b", ",", "a" * 3000, "\n")

@@ -26,11 +26,11 @@ from kvmha.resources import vms
 from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.libvirt import desired as libvirt_host
-from tests.contract import disks, firmware_hosts, two_libvirts
-from tests.contract.firmware_hosts import Host, Site
-from tests.contract.two_libvirts import HOSTS
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, options
+from tests.support.real import disks, firmware_hosts, two_libvirts
+from tests.support.real.firmware_hosts import Host, Site
+from tests.support.real.two_libvirts import HOSTS
 
 _START = """
 ip link set lo up

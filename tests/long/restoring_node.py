@@ -20,8 +20,8 @@ from kvmha.vm_backup.store.system_source import find
 from kvmha.vm_backup.take import system as system_backup
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_client import Libvirt
-from tests.contract.disks import run
-from tests.contract.saved_vms import Site, tree
+from tests.support.real.disks import run
+from tests.support.real.saved_vms import Site, tree
 
 
 def deploy(site: Site, vm: str) -> str:

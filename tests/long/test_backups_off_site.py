@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.backup_site import run, site
 from tests.conftest import ROOT
+from tests.support.backup_site import run, site
 
 PAGE = (ROOT / "docs/how-to/vm-backups.md").read_text(encoding="utf-8")
 DISK = {"file": "a.qcow2", "size": "8MiB", "format": "qcow2"}

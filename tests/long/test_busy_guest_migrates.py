@@ -21,9 +21,9 @@ from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.domain import desired
 from lab import linux_guest
-from tests.contract import two_libvirts
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, options
+from tests.support.real import two_libvirts
 
 pytestmark = pytest.mark.timeout(1800)
 

@@ -6,9 +6,9 @@ import base64
 
 import pytest
 
-from tests import installer_cd
 from tests.cluster.story import background
 from tests.long.day_two import edited, log, run, stage
+from tests.support import installer_cd
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 ISOS, NAMES = "/srv/vmstore/iso", ["hand1", "auto1"]

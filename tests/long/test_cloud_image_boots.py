@@ -7,9 +7,9 @@ import yaml
 
 from kvmha.core.wait import eventually
 from lab import cloud_guest
-from tests.contract import disks
-from tests.contract.firmware_hosts import VIRSH
 from tests.long.linked_hosts import linked
+from tests.support.real import disks
+from tests.support.real.firmware_hosts import VIRSH
 
 pytestmark = pytest.mark.timeout(3600)
 MAC, ADDRESS = "52:54:00:12:34:56", "192.168.56.50"

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from tests.cluster.story import Story
-from tests.contract import disks
+from tests.support.real import disks
 
 pytestmark = pytest.mark.lab
 

@@ -10,7 +10,7 @@ from lab import control, saltmaster
 from lab.model import CHECKOUT
 from tests.cluster.story import Story
 from tests.long.day_two import edited
-from tests.terminal import Terminal
+from tests.support.terminal import Terminal
 
 pytestmark = pytest.mark.lab
 KVMHA, OF_HOST, VM = str(CHECKOUT / "_bin/kvmha"), "/usr/local/sbin/kvmha", "ocfs1"

@@ -13,7 +13,7 @@ from lab.shell import PATIENCE
 from tests.cluster.drilling import SLOW
 from tests.cluster.story import Story
 from tests.long.test_drills_live import begun
-from tests.terminal import Terminal
+from tests.support.terminal import Terminal
 
 pytestmark = pytest.mark.lab
 

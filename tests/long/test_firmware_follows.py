@@ -23,10 +23,10 @@ from kvmha.salt_adapter import signed_client
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as documents
 from lab import firmware_guest
-from tests.contract import cluster_of_one, firmware_hosts, two_libvirts
-from tests.contract.firmware_hosts import VIRSH, Host, until
 from tests.fleet.minions import Minions
 from tests.salt.conftest import options
+from tests.support.real import cluster_of_one, firmware_hosts, two_libvirts
+from tests.support.real.firmware_hosts import VIRSH, Host, until
 
 pytestmark = pytest.mark.timeout(1800)
 STORES = "/var/lib/libvirt/qemu/nvram"

@@ -15,8 +15,8 @@ from kvmha.resources.agents import storage_watch, virtual_domain
 from kvmha.resources.agents.system import FOLDER
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, steps
 from tests.cluster.storage_loss import recover
-from tests.contract.watching_hosts import released
 from tests.long.day_two import edited
+from tests.support.real.watching_hosts import released
 
 pytestmark = pytest.mark.lab
 

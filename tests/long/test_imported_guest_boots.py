@@ -6,8 +6,8 @@ import pytest
 
 from kvmha.core.wait import eventually
 from lab import linux_guest
-from tests.contract import disks, libvirtd
-from tests.contract.exported_vms import (
+from tests.support.real import disks, libvirtd
+from tests.support.real.exported_vms import (
     BOOTS_DATA,
     GENID,
     IDENTITY,

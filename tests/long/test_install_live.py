@@ -23,7 +23,9 @@ from pytestshellutils.utils.ports import get_unused_localhost_port
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.wait import eventually
 from tests.conftest import ROOT
-from tests.installation import (
+from tests.salt import managed
+from tests.salt.test_cannot_run import library_of
+from tests.support.installation import (
     block,
     build_rpm,
     copy_source,
@@ -33,8 +35,6 @@ from tests.installation import (
     install_wheel,
     repository,
 )
-from tests.salt import managed
-from tests.salt.test_cannot_run import library_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(1200)]
 

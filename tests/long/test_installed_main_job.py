@@ -14,8 +14,8 @@ import yaml
 from lab.api import Lab
 from lab.model import CHECKOUT
 from tests.cluster.story import Story
-from tests.installation import block, build_rpm, install, install_wheel, repository
 from tests.salt import managed
+from tests.support.installation import block, build_rpm, install, install_wheel, repository
 
 pytestmark = pytest.mark.lab
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.contract import disks
+from tests.support.real import disks
 
 pytestmark = pytest.mark.lab
 PILLAR = Path(__file__).parents[2] / "pillar" / "examples" / "lab_breadth.sls"

@@ -12,7 +12,7 @@ import pytest
 from kvmha.core.wait import eventually
 from lab.shell import PATIENCE
 from tests.cluster.story import Story
-from tests.new_master_page import follow
+from tests.support.new_master_page import follow
 
 pytestmark = pytest.mark.lab
 
@@ -20,7 +20,7 @@ KEY = "sha256sum /etc/corosync/authkey"
 
 
 class Site:
-    """The lab, with the places of the manual; a ``Site`` of ``tests.new_master_page``."""
+    """The lab, with the places of the manual; a ``Site`` of ``tests.support.new_master_page``."""
 
     def __init__(self, story: Story) -> None:
         self.story, self.lab, paths = story, story.lab, story.lab.paths

@@ -16,11 +16,11 @@ from kvmha.core.wait import eventually, pause
 from lab import control
 from lab.model import MASTER_ADDRESS
 from lab.shell import PATIENCE
-from tests import receivers
 from tests.cluster.storage_loss import recover
 from tests.cluster.story import RUNNING_VMS, Story
 from tests.long.day_two import edited, set_secrets
-from tests.receivers import Receivers
+from tests.support import receivers
+from tests.support.receivers import Receivers
 
 pytestmark = pytest.mark.lab
 

@@ -22,9 +22,9 @@ from kvmha.notifications.look import Look
 from kvmha.notifications.schema import Mail, Notifications
 from kvmha.pillar import load_part
 from kvmha.resources.agents import storage_watch, virtual_domain
-from tests import receivers
 from tests.conftest import ROOT
-from tests.contract.cluster_of_three import BRIDGE, HOSTS, Three, cib_with
+from tests.support import receivers
+from tests.support.real.cluster_of_three import BRIDGE, HOSTS, Three, cib_with
 
 pytestmark = pytest.mark.timeout(1500)
 

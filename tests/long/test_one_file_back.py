@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from lab import cache, linux_guest, recipe
-from tests.backup_site import run, site
 from tests.conftest import ROOT
-from tests.contract.saved_vms import tree
+from tests.support.backup_site import run, site
+from tests.support.real.saved_vms import tree
 
 pytestmark = pytest.mark.timeout(1800)
 PAGE = (ROOT / "docs/how-to/restore-vm.md").read_text(encoding="utf-8")

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from tests import race
 from tests.cluster.story import Story
+from tests.support import race
 
 pytestmark = pytest.mark.lab
 

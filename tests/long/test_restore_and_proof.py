@@ -19,9 +19,9 @@ import pytest
 from kvmha.vms.domain import format as domain
 from lab import guest, linux_guest
 from tests.conftest import ROOT
-from tests.contract import disks, firmware_hosts, two_libvirts
-from tests.contract.firmware_hosts import VIRSH, Host, until
-from tests.contract.saved_vms import reseal, tree
+from tests.support.real import disks, firmware_hosts, two_libvirts
+from tests.support.real.firmware_hosts import VIRSH, Host, until
+from tests.support.real.saved_vms import reseal, tree
 
 pytestmark = pytest.mark.timeout(1800)
 FULL, LATER, BLANK = "20261225T010000Z", "20261226T010000Z", "20261224T010000Z"

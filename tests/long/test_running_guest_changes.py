@@ -35,9 +35,9 @@ from kvmha.vms.domain.live import live
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
 from lab import guest, linux_guest
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_libvirt_states import GRAINS, ROOT, no_log_kept_for_later
-from tests.contract.test_running_disks import Dying
+from tests.contract.stack.vms.libvirt.test_states import GRAINS, ROOT, no_log_kept_for_later
+from tests.contract.stack.vms.test_running_disks import Dying
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 __all__ = ["no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(1500)

@@ -21,9 +21,9 @@ from kvmha.jobs import system_vm_power as power
 from kvmha.operations.vm_snapshot import system_node as node
 from kvmha.vms import system_freeze
 from lab import linux_guest
-from tests.contract import agent_guest
-from tests.contract.snapshot_site import Site, opened
 from tests.long import job_steps
+from tests.support.real import agent_guest
+from tests.support.real.snapshot_site import Site, opened
 
 pytestmark = [pytest.mark.timeout(3600), pytest.mark.filterwarnings("ignore:.*fork")]
 CUTS = pytest.mark.parametrize("cut", ["job", "job and QEMU"])

@@ -15,8 +15,8 @@ from kvmha.pillar import load
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as documents
 from lab import firmware_guest
-from tests.contract.firmware_hosts import VIRSH
 from tests.long.linked_hosts import linked, version
+from tests.support.real.firmware_hosts import VIRSH
 
 pytestmark = pytest.mark.timeout(1800)
 CAN_SHARE = version("swtpm") >= (0, 8) and version("virsh") >= (11,)

@@ -23,8 +23,8 @@ from kvmha.core.wait import eventually
 from kvmha.operations.vm_tasks.system_node import vacate
 from kvmha.vm_backup.transfer import system_save
 from lab import linux_guest
-from tests.backup_site import Site, run, site
-from tests.contract import agent_guest
+from tests.support.backup_site import Site, run, site
+from tests.support.real import agent_guest
 
 pytestmark = pytest.mark.timeout(3600)
 

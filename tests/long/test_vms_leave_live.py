@@ -8,7 +8,7 @@ from kvmha.pillar import load, load_part
 from kvmha.resources import desired
 from kvmha.resources import system as resources_system
 from kvmha.resources import system_removal as removal
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 # A stop ends only when both have begun, and the user was told so.
 AGENT = r"""cat > /usr/lib/ocf/resource.d/kvmha/VirtualDomain <<'END'

@@ -12,10 +12,10 @@ import salt.loader
 import salt.utils.args
 
 from kvmha.salt_adapter.arguments import unknown
-from tests.check_all import check_all
 from tests.conftest import ROOT
 from tests.manual.pages import PAGES, cli_examples, commands
 from tests.salt.conftest import MASTER, options
+from tests.support.check_all import check_all
 
 COMMANDS = {
     f"{name}: {command.function} {' '.join(command.arguments)}": command

@@ -11,9 +11,9 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
 from kvmha.resources import desired as pacemaker
-from tests.check_all import check_all
 from tests.checkout.test_manuals import MANAGED
 from tests.manual.pages import PAGES
+from tests.support.check_all import check_all
 
 PILLARS = {
     f"{name}:{token.map[0] + 1}": token.content

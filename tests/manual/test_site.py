@@ -10,10 +10,10 @@ import pytest
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
-from tests.check_all import check_all
-from tests.chromium import chromium
 from tests.conftest import ROOT
 from tests.salt.test_unknown_arguments import public
+from tests.support.check_all import check_all
+from tests.support.chromium import chromium
 
 
 def build(checkout, folder):

@@ -10,8 +10,8 @@ import yaml
 
 from lab import bmc, nas, san
 from lab.model import CHECKOUT, MASTER_ADDRESS
-from tests import receivers
 from tests.cluster import uplinks
+from tests.support import receivers
 
 Pillar = dict[str, Any]
 

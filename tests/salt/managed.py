@@ -15,7 +15,7 @@ from typing import Any
 
 import yaml
 
-from tests.uyuni_server import pillar_from
+from tests.support.uyuni_server import pillar_from
 
 ROOT = Path(__file__).parent.parent.parent
 _FOLDERS = ("module_dirs", "pillar_dirs", "include")

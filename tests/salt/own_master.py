@@ -98,7 +98,7 @@ class Host:
 
 
 class Site:
-    """The ``master`` and the ``minion``, in ``folder``; a ``Site`` of ``tests.new_master_page``."""
+    """``master`` and ``minion``, in ``folder``; a ``Site`` of ``tests.support.new_master_page``."""
 
     nodes = (NODE,)
 

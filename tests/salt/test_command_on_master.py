@@ -11,7 +11,7 @@ import pytest
 
 from tests.salt.live import BIN, ROOT
 from tests.salt.test_own_master import KEY, site  # noqa: F401
-from tests.terminal import Terminal
+from tests.support.terminal import Terminal
 
 pytestmark = pytest.mark.timeout(900)
 KVMHA = str(ROOT / "_bin/kvmha")

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.installation import install_wheel
 from tests.salt.conftest import ROOT
+from tests.support.installation import install_wheel
 
 KINDS = ("modules", "states", "runners", "pillar", "executors", "utils")
 ASK = """

@@ -15,8 +15,8 @@ from kvmha.config_backup.system_seal import Keys
 from kvmha.config_backup.system_store import Store
 from kvmha.corosync import desired, format_conf
 from kvmha.pillar import load
-from tests.new_master_page import commands, follow
 from tests.salt.own_master import NODE, Site, free_port
+from tests.support.new_master_page import commands, follow
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 KEY = os.urandom(256)

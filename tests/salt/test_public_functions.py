@@ -1,7 +1,7 @@
 """Every public function of modules and runners only looks, or converges a plan, or asks first.
 
 Each is called as its own docstring shows it, by the code that a minion uses for that, and what it
-does to the machine is recorded (see ``tests.tried``).
+does to the machine is recorded (see ``tests.support.tried``).
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ FREE = {
     "salt-run kvmha.snapshot_vm": "adds files to a VM's folder; the guest keeps running",
     "salt-run kvmha.suspend_checks": "sets a node attribute that expires; the guest runs on",
 }
-# Runners whose work is done by states: tests/unit/master tries those.
+# Runners whose work is done by states: tests/unit/jobs tries those.
 BY_STATES = {f"salt-run kvmha.{name}" for name in ("deploy", "migration_matrix")}
 RUNNER = "salt-run "
 
@@ -208,7 +208,7 @@ def trial(
     calls: list[tuple[str, list[str]]],
     **more: Any,
 ) -> list[dict[str, Any]]:
-    """Return the records of ``calls``, made by ``role``; ``more`` is for ``tests.tried``."""
+    """Return the records of ``calls`` by ``role``; ``more`` is for ``tests.support.tried``."""
     (folder / "top.sls").write_text("base: {'*': [kvmha]}")
     (folder / "kvmha.sls").write_text(json.dumps({"kvmha": cluster}))
     own = [(name.removeprefix(RUNNER), arguments) for name, arguments in calls]
@@ -219,7 +219,7 @@ def trial(
     asked = {"opts": {key: opts[key] for key in opts}, "document": cluster, "calls": own, **more}
     asked |= {"runners": role == RUNNER, "folders": ["/var/cache/kvmha"]}
     done = subprocess.run(
-        [sys.executable, "-W", "ignore", str(ROOT / "tests/tried.py")],
+        [sys.executable, "-W", "ignore", str(ROOT / "tests/support/tried.py")],
         input=json.dumps(asked, default=str),
         env=os.environ | {"PYTHONPATH": f"{ROOT / '_utils'}:{ROOT}"},
         capture_output=True,

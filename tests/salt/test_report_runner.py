@@ -9,8 +9,8 @@ import pytest
 import salt.loader
 
 from kvmha.core.serialize import to_dict
-from tests.drill_records import RECORDS
 from tests.salt.conftest import MASTER
+from tests.support.drill_records import RECORDS
 
 
 @pytest.fixture

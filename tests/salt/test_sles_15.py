@@ -25,7 +25,7 @@ pytestmark = pytest.mark.tries(
 def host(tmp_path, monkeypatch, modules, example, changed):
     """Return a function that loads a node's modules with changes to its pillar."""
     for name in TOOLS:
-        (tmp_path / name).symlink_to(ROOT / "tests" / "standin_corosync_2.sh")
+        (tmp_path / name).symlink_to(ROOT / "tests" / "support" / "standin_corosync_2.sh")
     monkeypatch.setattr(runner, "_SBIN", f"{tmp_path}:{runner._SBIN}")
     monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
 

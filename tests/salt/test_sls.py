@@ -11,8 +11,8 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.pillar import load
-from tests.check_all import check_all
 from tests.salt.conftest import GRAINS, MASTER, ROOT
+from tests.support.check_all import check_all
 
 EXAMPLES = sorted(path.stem for path in (ROOT / "pillar" / "examples").glob("*.sls"))
 SLS = sorted(

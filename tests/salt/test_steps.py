@@ -11,8 +11,8 @@ from kvmha.deployment.steps import NodeSls
 from kvmha.observing.facts import system_host
 from kvmha.pillar import load_own
 from kvmha.pillar.document import PLANNED, digest
-from tests.check_all import check_all
 from tests.salt.test_sls import EXAMPLES, compiled, minions_of
+from tests.support.check_all import check_all
 
 # States that wait or check, and plan nothing.
 CHECKS = {"members_present", "disks_present", "header_present", "host_recorded"}

@@ -13,7 +13,7 @@ from kvmha.salt_adapter.progress_events import TAG, heard
 from kvmha.salt_adapter.signatures import signer
 from tests.salt import live
 from tests.salt.hostile import attack
-from tests.terminal import Terminal
+from tests.support.terminal import Terminal
 
 pytestmark = pytest.mark.slow
 

@@ -1,4 +1,4 @@
-"""How a simulated node clones a VM. tests/contract/test_vm_clone.py has the real work."""
+"""How a simulated node clones a VM. tests/contract/operations/vm/clone has the real work."""
 
 from __future__ import annotations
 

@@ -7,8 +7,8 @@ from typing import Any
 
 from kvmha.operations.vm_import import desired, format_ovf
 from kvmha.operations.vm_import.desired import Abilities, Drivers, Survey
-from tests.contract.exported_vms import OVF
 from tests.simulated.simulated_node import Node
+from tests.support.real.exported_vms import OVF
 
 
 class NodeWithImports(Node):

@@ -44,8 +44,6 @@ from kvmha.pacemaker.transitions import Transition
 from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import is_refusal
 from kvmha.spec.cluster import ClusterSpec
-from tests.observed import flat_crm, observed
-from tests.offers import offer_of
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
 from tests.simulated.corosync_settings import (
@@ -57,6 +55,8 @@ from tests.simulated.corosync_settings import (
     needs_stop,
 )
 from tests.simulated.simulated_programs import output_of
+from tests.support.observed import flat_crm, observed
+from tests.support.offers import offer_of
 
 _STOP = Disruption.CLUSTER_STOP
 NOTHING = Plan().to_dict()

@@ -9,7 +9,7 @@ from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.cluster import membership
 from kvmha.observing.problems.status import combined
 from kvmha.pillar import load
-from tests.observed import observed
+from tests.support.observed import observed
 
 
 @pytest.fixture

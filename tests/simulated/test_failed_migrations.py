@@ -8,7 +8,7 @@ import pytest
 
 from kvmha.pacemaker.cib import document
 from kvmha.pacemaker.cib.marks import marks
-from tests.contract.test_migration_targets import UNDER_WAY, migrating
+from tests.contract.stack.resources.test_migration_targets import UNDER_WAY, migrating
 from tests.simulated import simulated_world
 from tests.simulated.cluster_model import REFUSAL
 from tests.simulated.simulated_node import Node

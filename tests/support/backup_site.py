@@ -21,9 +21,9 @@ from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take import system as system_backup
 from kvmha.vm_backup.take import system_running
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
-from tests.contract.libvirtd import QEMU_CONF, private
+from tests.support.real.libvirtd import QEMU_CONF, private
 
-EXAMPLE = Path(__file__).parent.parent / "pillar/examples/three_node.sls"
+EXAMPLE = Path(__file__).parents[2] / "pillar/examples/three_node.sls"
 
 
 def run(*argv: object, cwd: Path | None = None) -> str:

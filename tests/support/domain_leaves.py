@@ -16,7 +16,7 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.reader import read_part
 from kvmha.vms.schema import Vm
 
-CASES = Path(__file__).parent / "cases" / "domain_export"
+CASES = Path(__file__).parents[1] / "cases" / "domain_export"
 
 
 def exported(name: str) -> dict[str, Any]:

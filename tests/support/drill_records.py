@@ -9,7 +9,7 @@ from kvmha.drills.record import Absence, Breach, Record, StepRecord
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import BOTH, Sample
-from tests.observed import observed as observed_node
+from tests.support.observed import observed as observed_node
 
 EPOCH = 1_795_800_000.0
 VIP = "192.168.56.200"

@@ -8,7 +8,7 @@ import pytest
 
 import kvmha
 from kvmha.pillar import load
-from tests.unit.health.seen import NAMES, SBD, STORE
+from tests.support.seen import NAMES, SBD, STORE
 
 
 @pytest.fixture

@@ -25,9 +25,9 @@ from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.resources import desired as build
 from kvmha.spec import timeouts
 from kvmha.spec.cluster import ClusterSpec
-from tests.observed import observed as observed_node
+from tests.support.observed import observed as observed_node
 
-CASES = sorted((Path(__file__).parent / "cases" / "readiness").iterdir())
+CASES = sorted((Path(__file__).parents[1] / "cases" / "readiness").iterdir())
 
 
 def planted(spec: ClusterSpec, plant: list[list[str]], folder: Path) -> str:

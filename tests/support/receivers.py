@@ -1,9 +1,9 @@
 """A real mail server (aiosmtpd) and web server that append what they get to a file, as JSON lines.
 
-``/usr/bin/python3 tests/receivers.py FOLDER ADDRESS 0`` prints their ports, and runs both until its
-standard input ends. With ``cert.pem`` in FOLDER, mail needs STARTTLS and a login, and a second port
-has TLS from the start. While FOLDER has a file ``down``, both refuse each message, and one with the
-word "spam" for good. The paths TEAMS and DISCORD are stand-ins: they only record.
+``/usr/bin/python3 tests/support/receivers.py FOLDER ADDRESS 0`` prints their ports, and runs both
+until its standard input ends. With ``cert.pem`` in FOLDER, mail needs STARTTLS and a login, and a
+second port has TLS from the start. While FOLDER has a file ``down``, both refuse each message, and
+one with the word "spam" for good. The paths TEAMS and DISCORD are stand-ins: they only record.
 Debian's Python runs this, since it has aiosmtpd.
 """
 

@@ -6,7 +6,7 @@ from kvmha.core.errors import texts
 from kvmha.core.serialize import from_dict
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.problems import gates
-from tests.observed import snapshot_from
+from tests.support.observed import snapshot_from
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]
 SBD = "/dev/disk/by-id/scsi-lab-sbd"

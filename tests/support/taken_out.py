@@ -12,7 +12,7 @@ from kvmha.pacemaker.cib.ids import derived_id
 from kvmha.pacemaker.cib.marks import is_operators
 from kvmha.pacemaker.cib.match import SETS, WRAPPERS, printed
 from kvmha.pacemaker.options import CLUSTERS_OWN
-from tests import round_trip
+from tests.support import round_trip
 
 Path = tuple[str | int, ...]
 # Keys that say which object is meant, or only how it is written.

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 import lab  # noqa: F401 - puts the library on the path
-from tests import other_bash
+from tests.support import other_bash
 from tests.sweep.cases import Sweep
 from tests.sweep.scenarios import SCENARIOS
 

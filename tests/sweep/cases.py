@@ -16,7 +16,7 @@ import yaml
 from kvmha.agents.scripts import script
 from kvmha.pillar import load
 from lab.model import CHECKOUT
-from tests.contract.simulated import Simulated
+from tests.support.real.simulated import Simulated
 from tests.sweep.host import Host
 from tests.sweep.machine import ALL_PROGRAMS, BOOTED, WRITE, Fault
 from tests.sweep.namespaces import isolated

@@ -1,4 +1,4 @@
-"""The master, on nodes that are data."""
+"""A healthy cluster, and the master on nodes that are data."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from kvmha.jobs.run_record import Run
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.fleet.minions import finished_job
-from tests.unit.health.conftest import facts, healthy, spec  # noqa: F401 - fixtures
+from tests.support.healthy_cluster import facts, healthy, spec  # noqa: F401 - fixtures
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ the cluster filesystems carry.
 
 Sources: totem_volatile_config_read in totemconfig.c and the reload in cfg.c of corosync 3.1,
 corosync.conf(5); for quorum votequorum(5), "Only votes, quorum_votes, expected_votes and
-two_node can be changed at runtime". tests/contract/test_corosync_reload.py asks corosync itself.
+two_node can be changed at runtime". tests/contract/stack/corosync/test_cost.py asks corosync.
 """
 
 from __future__ import annotations

@@ -98,7 +98,7 @@ def of_all(release):
     marks._proofs = lambda *_: {"web1": "failover-web1.json"}
     marks.write_proof(release.spec, "web1", vars(proof))
 
-    record = importlib.import_module("tests.drill_records").interrupted()
+    record = importlib.import_module("tests.support.drill_records").interrupted()
     library("tools.drill_records", "drills.system_records").write(Path("drills"), record)
 
     faults = library("tools.faults.dead_man", "drills.faults.system_dead_man")

@@ -7,8 +7,8 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.resources.agents.system import install
 from lab import chroot
-from tests.contract import mounts
-from tests.contract.mounts import DISK, MOUNT, RENAME, VANISH
+from tests.support.real import mounts
+from tests.support.real.mounts import DISK, MOUNT, RENAME, VANISH
 
 REMOVED = "mount -t tmpfs none /sys/dev/block"  # stands in for the kernel's removal of the disk
 

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from kvmha.vms.firmware.desired_xml import STORES, TPMS
-from tests.contract import disks, firmware_hosts
-from tests.contract.firmware_hosts import VIRSH, until
+from tests.support.real import disks, firmware_hosts
+from tests.support.real.firmware_hosts import VIRSH, until
 
 pytestmark = pytest.mark.timeout(900)
 UUID = "0b7c1c52-6f0e-4a51-9d3a-5f1e2c7a8b90"

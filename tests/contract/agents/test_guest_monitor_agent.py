@@ -15,8 +15,8 @@ from kvmha.resources import vms
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import desired as build
 from lab import guest
-from tests.contract.libvirtd import as_system
-from tests.contract.test_libvirt import private_libvirtd, virsh
+from tests.contract.stack.vms.libvirt.test_client import private_libvirtd, virsh
+from tests.support.real.libvirtd import as_system
 
 __all__ = ["private_libvirtd"]  # a fixture
 

@@ -17,7 +17,7 @@ from kvmha.core.wait import eventually
 from kvmha.pillar import load
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms import system_stalls as stalls
-from tests.contract.libvirtd import as_system
+from tests.support.real.libvirtd import as_system
 
 PATIENT = "10min"  # longer than a test waits for the program
 

@@ -24,7 +24,7 @@ from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import desired
 from lab import shell
 from lab.guest_client import Guest
-from tests.contract import agent_guest, libvirtd
+from tests.support.real import agent_guest, libvirtd
 
 pytestmark = pytest.mark.timeout(900)
 VM = f"halted{os.getpid()}"  # the agent finds QEMU by this name, among all of the machine

@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core import files
 from kvmha.resources.agents.lvmlockd import SCRIPT
-from tests.contract.cluster_of_one import running
+from tests.support.real.cluster_of_one import running
 
 STOCK = "resource.d/heartbeat/lvmlockd"
 STANDINS = {

@@ -16,8 +16,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
 from kvmha.resources import system as resources
 from kvmha.resources.transition.outcome import MigrationFailed
-from tests.contract.cluster_of_three import until
-from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import until
+from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from kvmha.resources.agents.virtual_domain import SCRIPT
-from tests.contract.standin_vms import DISPATCH
+from tests.support.real.standin_vms import DISPATCH
 
 NODES = "".join(f'<node_state id="{it}" uname="{it}" join="member"/>' for it in "abc")
 CIB = f"""<cib validate-with="pacemaker-3.7" admin_epoch="0" epoch="1" num_updates="0">

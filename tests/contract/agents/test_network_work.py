@@ -8,7 +8,7 @@ import pytest
 
 from kvmha.agents.scripts import script
 from kvmha.corosync import format_cmap as corosync_cmap
-from tests.contract.cluster_of_one import CONF
+from tests.support.real.cluster_of_one import CONF
 
 STEPS = """\
 set -e

@@ -11,8 +11,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.resources import retries
 from kvmha.resources.agents.retry import AGENT
 from kvmha.resources.system_retries import status_and_limits
-from tests.contract.cluster_of_three import HOSTS, until
-from tests.contract.commands_on_three import site, spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import HOSTS, until
+from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -13,8 +13,8 @@ from kvmha.core import files
 from kvmha.core.xml_text import text_of
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources.agents.retry import SCRIPT
-from tests.contract.test_room import Site, vm
-from tests.small_tmpfs import fill, tmpfs
+from tests.contract.stack.resources.test_system_room import Site, vm
+from tests.support.small_tmpfs import fill, tmpfs
 
 STANDINS = {"logger": "#!/bin/sh\n", "attrd_updater": '#!/bin/sh\necho "$4"\n'}
 

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from tests.contract.watching_hosts import Hosts, released
+from tests.support.real.watching_hosts import Hosts, released
 
 HOSTS = "abc"
 TWO_ARRAYS = {"fs-x": ["x"], "fs-y": ["y"]}

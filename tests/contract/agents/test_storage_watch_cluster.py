@@ -12,8 +12,8 @@ import pytest
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
 from kvmha.resources.agents.storage_watch import SCRIPT
-from tests.contract.cluster_of_three import HOSTS, VERSIONS, started, until
-from tests.contract.watching_hosts import STANDIN_CLOCK
+from tests.support.real.cluster_of_three import HOSTS, VERSIONS, started, until
+from tests.support.real.watching_hosts import STANDIN_CLOCK
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 

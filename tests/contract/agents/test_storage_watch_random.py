@@ -8,7 +8,7 @@ import random
 import pytest
 
 from kvmha.resources.agents.storage_watch import SCRIPT
-from tests.contract.watching_hosts import Hosts, released
+from tests.support.real.watching_hosts import Hosts, released
 
 STORAGE = {"fs-x": ["x1", "x2"], "fs-y": ["y"], "lun-z": ["z"]}
 SEEDS = range(24)

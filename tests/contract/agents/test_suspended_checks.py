@@ -10,9 +10,9 @@ from kvmha.observing.facts import system_agents
 from kvmha.operations.vm_checks import system_node as checks
 from kvmha.resources import system as resources
 from kvmha.resources.agents.virtual_domain import SCRIPT
-from tests.contract.cluster_of_three import until
-from tests.contract.commands_on_three import site, spec, three  # noqa: F401
-from tests.contract.standin_vms import DISPATCH
+from tests.support.real.cluster_of_three import until
+from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
+from tests.support.real.standin_vms import DISPATCH
 
 pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 

@@ -13,8 +13,8 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.host.system_uplinks import reported
 from kvmha.notifications.system_uplinks import conditions
-from tests.contract.cluster_of_one import running
-from tests.contract.uplink_hosts import A, Hosts
+from tests.support.real.cluster_of_one import running
+from tests.support.real.uplink_hosts import A, Hosts
 
 CARDS = """
 mount -t sysfs sysfs {0}/ha-host1/sys

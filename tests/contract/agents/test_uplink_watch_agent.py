@@ -17,8 +17,8 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.system import observe
 from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
-from tests.contract.uplink_hosts import A, B, C, Hosts
-from tests.observed import snapshot_from
+from tests.support.observed import snapshot_from
+from tests.support.real.uplink_hosts import A, B, C, Hosts
 
 STATUS = {"resources": [{"clone": "uplink-watch-clone"}]}
 

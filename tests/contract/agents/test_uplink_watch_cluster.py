@@ -10,8 +10,8 @@ from kvmha.pacemaker.cib import document
 from kvmha.pacemaker.schema import Cib
 from kvmha.pillar import load
 from kvmha.resources import uplink_watch
-from tests.contract.cluster_of_three import VERSIONS, cib_with, started, until
-from tests.contract.uplink_hosts import HOSTS, A, B, C
+from tests.support.real.cluster_of_three import VERSIONS, cib_with, started, until
+from tests.support.real.uplink_hosts import HOSTS, A, B, C
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 

@@ -28,8 +28,8 @@ from kvmha.vms.libvirt.desired_shutdown import ORDER
 from kvmha.vms.schema_monitor import Monitor, SerialProbe
 from kvmha.vms.system_processes import guests
 from lab.guest import boot_sector
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.standin_vms import DISPATCH
+from tests.support.real.libvirtd import QEMU_CONF, private
+from tests.support.real.standin_vms import DISPATCH
 
 # The agent sees the private libvirt's socket and status files, and no daemon of the machine.
 AS_SYSTEM = """mount -t tmpfs tmpfs /run && mkdir -p /run/libvirt /run/systemd/system &&

@@ -8,10 +8,10 @@ import subprocess
 import pytest
 
 from kvmha.resources.agents.storage_watch import SCRIPT
-from tests.contract import uplink_hosts
-from tests.contract.uplink_hosts import A, B
-from tests.contract.watching_hosts import Hosts
-from tests.small_tmpfs import fill, tmpfs
+from tests.support.real import uplink_hosts
+from tests.support.real.uplink_hosts import A, B
+from tests.support.real.watching_hosts import Hosts
+from tests.support.small_tmpfs import fill, tmpfs
 
 
 @pytest.fixture

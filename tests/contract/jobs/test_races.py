@@ -16,8 +16,8 @@ from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.jobs import system_vm_power as vm_power
 from kvmha.operations.maintenance import system_standby as standby
 from kvmha.operations.vm_restart import system_node as vm_restart
-from tests.contract.cluster_of_three import PATIENCE, until
-from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import PATIENCE, until
+from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import shutil
 import subprocess
-from pathlib import Path
 
 import pytest
 
 import kvmha
-from tests.installation import build_rpm, copy_source, has_examples
+from tests.conftest import ROOT
 from tests.salt.managed import OWN
+from tests.support.installation import build_rpm, copy_source, has_examples
 
-ROOT = Path(__file__).parent.parent.parent
 CODE = "srv/salt/kvmha/code"
 
 

@@ -6,14 +6,13 @@ import os
 import re
 import shutil
 import subprocess
-from pathlib import Path
 
 import pytest
 
-from tests.contract import cluster_of_one
+from tests.conftest import ROOT
 from tests.salt.managed import OWN
+from tests.support.real import cluster_of_one
 
-ROOT = Path(__file__).parent.parent.parent
 MANUAL = (ROOT / "docs/how-to/multi-linux-manager.md").read_text(encoding="utf-8")
 # The server is the folder $SERVER. Its rpm is the real one, on that root; a package salt-master is
 # not installed there. Its systemctl notes what it is asked to do.

@@ -18,9 +18,9 @@ from kvmha.host import platforms
 from kvmha.monitoring import desired as build
 from kvmha.monitoring import system as monitoring
 from kvmha.pillar import load
-from tests.contract import disks
-from tests.contract.cluster_of_one import Inside, started
-from tests.unit.monitoring.test_monitoring import read
+from tests.support.real import disks
+from tests.support.real.cluster_of_one import Inside, started
+from tests.unit.observing.views.test_metrics import read
 
 LIBRARY = Path(monitoring.__file__).parents[2]
 DEVICE = (

@@ -30,9 +30,9 @@ from kvmha.resources import vms as vm_resources
 from kvmha.resources.transition import system_simulation as simulation
 from kvmha.spec.cluster import ClusterSpec
 from lab import chroot
-from tests.contract import cluster_of_one
-from tests.contract.cluster_of_one import Inside
-from tests.contract.standin_vms import AGENT, STOCK, StandinVm
+from tests.support.real import cluster_of_one
+from tests.support.real.cluster_of_one import Inside
+from tests.support.real.standin_vms import AGENT, STOCK, StandinVm
 
 VERSIONS = (2, 3)
 PATIENCE = 180  # seconds

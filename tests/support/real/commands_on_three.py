@@ -17,7 +17,7 @@ from kvmha.pacemaker.cib import history
 from kvmha.pillar import load, load_part
 from kvmha.resources import desired, retries
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_three import VERSIONS, started, until
+from tests.support.real.cluster_of_three import VERSIONS, started, until
 
 VMS = ("db1", "ap1")
 

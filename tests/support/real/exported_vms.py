@@ -21,7 +21,7 @@ from kvmha.pillar import load
 from kvmha.schema.written import yaml_line
 from kvmha.vms.domain import system as domains
 from tests.conftest import ROOT
-from tests.contract import disks
+from tests.support.real import disks
 
 CASES = ROOT / "tests/cases/import"
 OVF = (CASES / "vsphere.ovf").read_text(encoding="utf-8")

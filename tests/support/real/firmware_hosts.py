@@ -15,9 +15,9 @@ from shlex import quote
 
 from kvmha.core.wait import eventually
 from kvmha.resources.agents.system import install
-from tests.contract import cluster_of_one, disks
-from tests.contract.libvirtd import NO_CGROUPS
-from tests.contract.two_libvirts import SMALLEST_XFS
+from tests.support.real import cluster_of_one, disks
+from tests.support.real.libvirtd import NO_CGROUPS
+from tests.support.real.two_libvirts import SMALLEST_XFS
 
 VIRSH = "virsh --quiet --connect qemu:///system"
 # Hosts on one machine have one boot time, by which libvirt tells whose record of an owner is stale.

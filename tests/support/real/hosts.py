@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core.runner import Result, Runner
-from tests.contract.disks import run
+from tests.support.real.disks import run
 
 IP = "/usr/sbin/ip"
 COUNT = 3

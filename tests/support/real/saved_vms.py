@@ -19,7 +19,7 @@ from kvmha.vm_backup.store import system as store
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system as domain_system
-from tests.contract.disks import run
+from tests.support.real.disks import run
 
 MINION = domain_system.Minion("ha-host1", str, str, print, lambda _task: print)
 

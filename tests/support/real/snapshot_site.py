@@ -35,9 +35,9 @@ from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots import system_guest
-from tests.contract.libvirtd import QEMU_CONF
-from tests.contract.test_disk_leases import with_leases
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.vms.leases.test_virtlockd import with_leases
+from tests.support.real.libvirtd import QEMU_CONF
 
 
 class Site:

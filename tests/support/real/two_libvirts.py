@@ -24,9 +24,9 @@ import salt.loader
 from kvmha.core.wait import eventually
 from kvmha.salt_adapter import signed_client
 from kvmha.salt_adapter.system_salt_master import Master
-from tests.contract import cluster_of_one, disks, libvirtd
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, ROOT, options
+from tests.support.real import cluster_of_one, disks, libvirtd
 
 HOSTS = ("ha-host1", "ha-host2")
 SMALLEST_XFS = 300 * disks.MIB
@@ -44,7 +44,7 @@ class Minion:
     def __init__(self, command: Sequence[str], opts: dict[str, Any]) -> None:
         self.last = ""
         self._process = subprocess.Popen(
-            [*command, sys.executable, "-W", "ignore", str(ROOT / "tests/contract/minion.py")],
+            [*command, sys.executable, "-W", "ignore", str(ROOT / "tests/support/real/minion.py")],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=os.environ | {"PYTHONPATH": str(ROOT / "_utils")},

@@ -11,7 +11,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load_part
 from kvmha.resources import desired as build
-from tests import round_trip
+from tests.support import round_trip
 
 
 def laid_out(load):

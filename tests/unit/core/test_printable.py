@@ -12,9 +12,9 @@ from kvmha.deployment import report
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
-from tests.check_all import check_all
 from tests.fleet.minions import finished_job
-from tests.observed import snapshot_from
+from tests.support.check_all import check_all
+from tests.support.observed import snapshot_from
 
 EVIL = "\x1b]0;owned\x07\x1b[2J\r\u202eok\u2066\x00\x9b1m\ud800\ufeff"
 FAKED = "lost\nThe cluster is up."

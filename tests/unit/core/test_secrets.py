@@ -28,7 +28,7 @@ from kvmha.schema.fields import Meta, class_of, fields_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.iscsi import desired as iscsi
 from kvmha.vms.domain import format as domain
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 URL = "https://u:hunter2@images.example.com/a.qcow2"
 

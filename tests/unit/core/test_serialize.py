@@ -10,7 +10,7 @@ from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import Sample
-from tests.observed import observed
+from tests.support.observed import observed
 
 SEEN = observed(
     "ha-host1",

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from kvmha.core.typed_values import Parameter, canonical, fits, milliseconds, problem, same, type_of
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 KINDS = [
     *("string", "integer", "boolean", "duration", "timeout", "score", "percentage"),

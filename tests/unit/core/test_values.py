@@ -16,7 +16,7 @@ from kvmha.core.values import (
     timestamp,
     utc,
 )
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 
 @check_all(

@@ -71,7 +71,7 @@ def check(*options, **files):
     Path("events").touch()
     for name, text in files.items():
         Path(f"test_{name}.py").write_text(HEAD + text)
-    plugins = ["-ptests.pieces.plugin", "-ptests.failures"]
+    plugins = ["-ptests.pieces.plugin", "-ptests.support.failures"]
     argv = [*SUPERVISE, sys.executable, "-m", "pytest", *plugins, *options]
     done = subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=False)
     print(done.stdout)

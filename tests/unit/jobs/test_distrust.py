@@ -16,7 +16,7 @@ from kvmha.operations.patch import system_master as patch
 from kvmha.operations.shutdown import system_master as shutdown
 from kvmha.operations.vm_restart import system_master as vm_restart
 from kvmha.pillar import load
-from tests.observed import observed
+from tests.support.observed import observed
 
 FOURTH = {"name": "ha-host4", "id": 4, "links": ["192.168.56.104"]}
 

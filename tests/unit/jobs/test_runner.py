@@ -28,8 +28,8 @@ from kvmha.pacemaker.cib.marks import REASONS
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.system_salt_world import SaltWorld
-from tests.unit.health.seen import NAMES
-from tests.unit.master.standin_minions import StandinMinions
+from tests.support.seen import NAMES
+from tests.support.standin_minions import StandinMinions
 
 HOST = "ha-host3"
 STANDBY = Change(Action.CREATE, f"cib:node/{HOST}/attribute/standby", None, "true")

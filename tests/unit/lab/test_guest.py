@@ -1,4 +1,4 @@
-"""The heartbeat guest's bytes; tests/contract/test_guest_boots.py runs them."""
+"""The heartbeat guest's bytes; tests/contract/lab/test_guest_boots.py runs them."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@ import os
 import subprocess
 
 from lab import processors
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 
 @check_all(

@@ -19,9 +19,9 @@ from kvmha.schema import fields, kinds, written
 from kvmha.schema.fields import field
 from kvmha.spec import json_schema as schema
 from kvmha.spec.cluster import ClusterSpec
-from tests.check_all import check_all
-from tests.junk import spoil
-from tests.unit.pillar.test_spec_load import SHAPES
+from tests.support.check_all import check_all
+from tests.support.junk import spoil
+from tests.unit.stack.pillar.test_loader import SHAPES
 
 EXAMPLES = ("minimal", "two_node", "three_node", "lab")
 

@@ -14,7 +14,7 @@ from kvmha.pacemaker.schema import Cib
 from kvmha.pacemaker.schema_parts import NvSet
 from kvmha.spec.cluster import Cluster, ClusterSpec, Corosync, Node
 from kvmha.spec.timeouts import cluster_notes, derive, node_notes
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 
 def spec(nodes=3, token=5_000, watchdog=5_000, consensus=None, *, disks=1, device=None, **fencing):

@@ -11,7 +11,7 @@ import yaml
 
 from kvmha.pillar import load
 from tests.conftest import ROOT
-from tests.installation import block, copy_source, install_clone
+from tests.support.installation import block, copy_source, install_clone
 
 TOP = yaml.safe_load((ROOT / "pillar/top.sls").read_text(encoding="utf-8"))["base"]
 

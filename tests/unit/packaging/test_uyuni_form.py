@@ -18,7 +18,7 @@ from kvmha.vms.schema_disks import Seed
 from scripts import uyuni_form
 from scripts.uyuni_language import form_problems
 from tests.conftest import ROOT
-from tests.uyuni_server import pillar_from
+from tests.support.uyuni_server import pillar_from
 
 FOLDER = ROOT / "formulas" / "kvmha"
 

@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 from scripts.uyuni_expression import mistake
 from scripts.uyuni_language import ATTRIBUTES, TYPES, form_problems
-from tests.check_all import check_all
 from tests.conftest import ROOT
-from tests.junk import spoil
+from tests.support.check_all import check_all
+from tests.support.junk import spoil
 
 FORM = """
 app:

@@ -7,7 +7,10 @@ import pytest
 from scripts import pieces_page
 from scripts.tried_platforms import Trial, table
 
-MAIN_JOB, CONTRACT = "tests/cluster/test_main_job.py", "tests/contract/test_corosync.py"
+MAIN_JOB, CONTRACT = (
+    "tests/cluster/test_main_job.py",
+    "tests/contract/stack/corosync/test_corosync.py",
+)
 
 
 @pytest.mark.parametrize(

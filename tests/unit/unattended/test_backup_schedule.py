@@ -9,7 +9,7 @@ import pytest
 from kvmha.pillar import load
 from kvmha.vm_backup import schedule
 from kvmha.vm_backup.format_records import BACKUP, PROOF
-from tests.unit.vm_backup.standin_backup_world import DAY, HOUR, START, StandInWorld
+from tests.unit.unattended.standin_backup_world import DAY, HOUR, START, StandInWorld
 
 # In GB: 60 VMs with 10 TB.
 SITES = {

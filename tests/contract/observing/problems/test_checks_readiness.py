@@ -18,9 +18,9 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system import observe
 from kvmha.pillar import load
-from tests import planted
-from tests.contract import disks
-from tests.contract.cluster_of_one import CONF, Inside, started
+from tests.support import planted
+from tests.support.real import disks
+from tests.support.real.cluster_of_one import CONF, Inside, started
 
 
 @pytest.mark.slow

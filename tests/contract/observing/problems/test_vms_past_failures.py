@@ -12,8 +12,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load, load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_one import Inside, started
-from tests.observed import flat_crm, observed
+from tests.support.observed import flat_crm, observed
+from tests.support.real.cluster_of_one import Inside, started
 
 # In the place of a plugin of cluster-glue: its status fails as often as /run/failures has lines.
 AGENT = """

@@ -20,8 +20,8 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load, load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
-from tests.observed import look_at
+from tests.support.observed import look_at
+from tests.support.real.cluster_of_one import SLOW_DUMMY, Inside, started
 
 DISK = {"file": "disk0.raw", "size": "1GiB"}
 

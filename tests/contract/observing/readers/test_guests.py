@@ -8,7 +8,7 @@ import pytest
 
 from kvmha.core.wait import eventually
 from kvmha.observing.facts import system_host as host_facts
-from tests.contract import disks
+from tests.support.real import disks
 
 QEMU = ["qemu-system-x86_64", "-S", "-display", "none", "-m", "16", "-nodefaults"]
 

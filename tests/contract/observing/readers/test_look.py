@@ -25,9 +25,10 @@ from kvmha.observing.facts.system_examination import settings_digest
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar import load
 from kvmha.vms.libvirt.system_binding import Binding
-from tests.contract import cluster_of_one
-from tests.contract.cluster_of_one import Inside
-from tests.observed import changed, flat_crm, look_at
+from tests.conftest import ROOT
+from tests.support.observed import changed, flat_crm, look_at
+from tests.support.real import cluster_of_one
+from tests.support.real.cluster_of_one import Inside
 
 DUMMY = '<primitive id="vm-web1" class="ocf" provider="pacemaker" type="Dummy"/>'
 
@@ -167,7 +168,7 @@ def test_addresses_are_read_from_the_kernels_tables(tmp_path):
 
 
 def test_troubles_and_failures_are_told_by_their_resource():
-    folder = Path(__file__).parents[1] / "cases" / "explain" / "failed_too_often"
+    folder = ROOT / "tests" / "cases" / "explain" / "failed_too_often"
     runner = Runner()
     argv = ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]
     env = {"CIB_file": str(folder / "cib.xml")}
@@ -179,7 +180,7 @@ def test_troubles_and_failures_are_told_by_their_resource():
 
 
 def test_the_reason_of_a_failure_is_plain_text(tmp_path):
-    original = Path(__file__).parents[1] / "cases/explain/failed_too_often/cib.xml"
+    original = ROOT / "tests" / "cases/explain/failed_too_often/cib.xml"
     cib = tmp_path / "cib.xml"
     cib.write_text(original.read_text().replace("the guest does", "'web1' &amp; co do"))
     argv = ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]

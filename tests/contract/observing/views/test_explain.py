@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 from lxml import etree
 
@@ -12,8 +10,9 @@ from kvmha.core.runner import Result, Runner
 from kvmha.observing.views import explain_text as reasons
 from kvmha.observing.views import system_explain as explain
 from kvmha.pacemaker import system as pacemaker
+from tests.conftest import ROOT
 
-CASES = sorted((Path(__file__).parents[1] / "cases" / "explain").iterdir())
+CASES = sorted((ROOT / "tests" / "cases" / "explain").iterdir())
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)

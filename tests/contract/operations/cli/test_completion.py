@@ -14,8 +14,8 @@ from kvmha.cli.system_completion import Names, remember
 from kvmha.host import desired_runtime
 from kvmha.host import system_library as library
 from tests.conftest import ROOT
-from tests.installation import install_wheel
-from tests.terminal import Terminal
+from tests.support.installation import install_wheel
+from tests.support.terminal import Terminal
 
 PATH = f"{ROOT / '_bin'}:{Path(sys.executable).parent}:{os.environ['PATH']}"
 SHELLS = {"bash": ("--norc", "unset HISTFILE"), "zsh": ("-f", "autoload compinit; compinit -uD")}

@@ -9,8 +9,8 @@ from kvmha.deployment.system_waiting import staying
 from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support.real.simulated import Simulated
 
 
 def test_it_keeps_its_rules_unless_another_rule_moves_it(example, changed, tmp_path):

@@ -43,7 +43,7 @@ from kvmha.vms.domain.desired import Observed, desired_xml
 from kvmha.vms.libvirt.system_binding import Binding
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import SYSTEM
-from tests.contract import cluster_of_one, firmware_hosts
+from tests.support.real import cluster_of_one, firmware_hosts
 
 NODE = "ha-host1"
 MINION = vm_files.Minion(NODE, str, str, str, lambda _: str)

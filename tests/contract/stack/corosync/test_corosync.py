@@ -18,7 +18,7 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_node_key as node_key
 from kvmha.pillar import load
-from tests.domain_leaves import ways, without
+from tests.support.domain_leaves import ways, without
 
 KEY = bytes(range(128))
 ENCODED = base64.b64encode(KEY).decode()

@@ -17,9 +17,10 @@ from kvmha.corosync.export import export
 from kvmha.corosync.keys import options
 from kvmha.corosync.schema import CorosyncPart
 from kvmha.pillar import load, load_part
-from tests.contract.test_corosync import AsNode, Running
+from tests.conftest import ROOT
+from tests.contract.stack.corosync.test_corosync import AsNode, Running
 
-CASES = sorted((Path(__file__).parents[1] / "cases" / "corosync_export").iterdir())
+CASES = sorted((ROOT / "tests" / "cases" / "corosync_export").iterdir())
 # corosync 3 refuses what only older ones know, and values that are none.
 REFUSED = {
     *(

@@ -15,7 +15,7 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_identity as identity
 from kvmha.disks import system_io as disk_io
 from kvmha.disks import system_openers as openers
-from tests.contract import disks
+from tests.support.real import disks
 
 pytestmark = pytest.mark.usefixtures("_programs")
 NOTE = Note("testing")

@@ -19,7 +19,7 @@ from kvmha.pillar import load
 from kvmha.storage.local import system as filesystem
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
-from tests.contract import disks
+from tests.support.real import disks
 
 MIB = disks.MIB
 PARTS = ((1, 100), (101, 120))  # begin and size in MiB

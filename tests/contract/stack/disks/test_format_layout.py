@@ -12,7 +12,7 @@ import pytest
 from kvmha.disks import format_layout as disk_layout
 from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks import system_io as disk_io
-from tests.contract import disks
+from tests.support.real import disks
 
 MIB = disks.MIB
 

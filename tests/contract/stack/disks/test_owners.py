@@ -20,7 +20,7 @@ from kvmha.observing.facts.host_facts import HostDisks
 from kvmha.observing.problems.disks import check_disks
 from kvmha.pillar import load
 from kvmha.storage.local import system as filesystem
-from tests.contract import disks
+from tests.support.real import disks
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
 

@@ -14,7 +14,7 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system as host
 from kvmha.pillar import load
 from kvmha.storage.local import system as filesystem
-from tests.contract import disks
+from tests.support.real import disks
 
 
 @pytest.fixture

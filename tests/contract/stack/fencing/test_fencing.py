@@ -17,7 +17,7 @@ from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
 from kvmha.resources.system_agent_types import Typed
-from tests.contract.simulated import Simulated
+from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
 

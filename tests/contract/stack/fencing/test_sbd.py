@@ -16,7 +16,7 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.disks.format_sbd import MESSAGES
 from kvmha.fencing import system_sbd as sbd
 from kvmha.pillar import load
-from tests.contract import disks
+from tests.support.real import disks
 
 pytestmark = pytest.mark.usefixtures("_programs")
 

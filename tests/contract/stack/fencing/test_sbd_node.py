@@ -17,7 +17,7 @@ from kvmha.host import format_sysconfig as sysconfig
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib.watchdog_wait import seconds
 from kvmha.pillar import load
-from tests.contract import disks
+from tests.support.real import disks
 
 CONFIG = "/etc/default/sbd"
 

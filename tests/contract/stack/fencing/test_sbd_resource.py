@@ -17,7 +17,7 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 pytestmark = pytest.mark.slow
 

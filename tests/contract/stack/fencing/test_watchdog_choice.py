@@ -17,7 +17,7 @@ from kvmha.fencing.desired_watchdog import RULE_FILE
 from kvmha.host import format_sysconfig as sysconfig
 from kvmha.operations.rolling_restart import system_node as system_restart
 from kvmha.pillar import load
-from tests.contract.test_sbd_node import CONFIG, Node
+from tests.contract.stack.fencing.test_sbd_node import CONFIG, Node
 
 LINK = "/dev/watchdog-by-driver/hpwdt"
 # What sbd 1.5.2 prints for a file that is no watchdog.

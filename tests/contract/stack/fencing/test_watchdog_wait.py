@@ -12,7 +12,7 @@ from kvmha.fencing import system_watchdog_wait as watchdog_wait
 from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
-from tests.contract.cluster_of_one import CIB, Inside, started
+from tests.support.real.cluster_of_one import CIB, Inside, started
 
 # All that Pacemaker asks of sbd: a process of that name, which it can see, and its setting.
 SBD = """

@@ -12,8 +12,8 @@ from kvmha.agents.state import HISTORY_NOTICE
 from kvmha.history.entry import Entry
 from kvmha.history.system_exchange import Exchange, take_from_master
 from kvmha.history.system_store import Store
-from tests.contract.cluster_of_three import HOSTS, until
-from tests.contract.commands_on_three import spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import HOSTS, until
+from tests.support.real.commands_on_three import spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from kvmha.core.runner import Result
 from kvmha.core.wait import eventually
-from tests.contract import hosts
+from tests.support.real import hosts
 
 BUS = "DBUS_SYSTEM_BUS_ADDRESS"
 # firewalld owns a name on the system's bus; who asks it there is root.

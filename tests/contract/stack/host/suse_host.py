@@ -23,7 +23,7 @@ from kvmha.host import system_zypper as zypper
 from kvmha.operations.patch import system_node
 from kvmha.pillar import load
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[4]
 OS_RELEASE = """\
 NAME="SLES"
 VERSION_ID="{version}"
@@ -140,7 +140,7 @@ class Host:
     def _python(self, *arguments: Any) -> Any:
         self.write("arguments", json.dumps([str(self.folder), *arguments]))
         paths = f"PYTHONPATH={ROOT}:{ROOT / '_utils'}"
-        inside = ["env", paths, sys.executable, "-m", "tests.contract.suse_host", "arguments"]
+        inside = ["env", paths, sys.executable, "-m", __name__, "arguments"]
         done = subprocess.run(self._words(*inside), capture_output=True, text=True, check=False)
         assert done.returncode == 0, done.stderr
         return json.loads(done.stdout.splitlines()[-1])

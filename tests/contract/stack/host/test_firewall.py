@@ -17,8 +17,9 @@ from kvmha.host import desired_firewall
 from kvmha.host import system_firewall as firewalld
 from kvmha.pillar import load
 from kvmha.spec.cluster import ClusterSpec
-from tests.contract import firewall, hosts
-from tests.contract.disks import needs, run
+from tests.contract.stack.host import firewall
+from tests.support.real import hosts
+from tests.support.real.disks import needs, run
 
 DLM = 21064
 

@@ -10,7 +10,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.host import system_kernel as kernel
-from tests.contract import disks
+from tests.support.real import disks
 
 RUNNING = "5.14.21-150500.55.7-default"
 # The messages of dlm_tcp_listen_validate in fs/dlm/lowcomms.c, before and after the change.

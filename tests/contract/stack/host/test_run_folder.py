@@ -10,7 +10,7 @@ import pytest
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.host.system_run_folder import mount
-from tests.small_tmpfs import fill, tmpfs
+from tests.support.small_tmpfs import fill, tmpfs
 
 
 class Meanwhile(Runner):

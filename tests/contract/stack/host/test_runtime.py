@@ -28,7 +28,7 @@ from kvmha.observing.facts.system_services import failed_units
 from kvmha.operations.node_removal.system_node import remove_own_services
 from kvmha.pillar import load
 from kvmha.vm_backup import system_timer as backups
-from tests.contract.test_monitoring_units import Node
+from tests.contract.stack.monitoring.test_desired import Node
 
 NOBODY = Settings("alpha", "ha-host1", Notifications(), {})
 RESTART = ["systemctl", "try-restart", UNIT]

@@ -12,7 +12,7 @@ from kvmha.core.wait import eventually
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.pillar import load
-from tests.contract.suse_host import Host
+from tests.contract.stack.host.suse_host import Host
 
 pytestmark = pytest.mark.tries(
     "packages",

@@ -23,10 +23,10 @@ from kvmha.observing.problems.checks import status
 from kvmha.observing.problems.gates import GATES
 from kvmha.operations.notify.system_node import deliveries
 from kvmha.pillar.loader import load
-from tests import receivers
 from tests.conftest import ROOT
-from tests.contract.test_monitoring_units import Node
-from tests.observed import observed
+from tests.contract.stack.monitoring.test_desired import Node
+from tests.support import receivers
+from tests.support.observed import observed
 
 LOOPBACK = "127.0.0.1"
 

@@ -12,7 +12,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.pacemaker import format_agent as agent_metadata
 from kvmha.pacemaker.system_agents import AgentUse, Catalogue
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 OCF = Path("/usr/lib/ocf/resource.d")
 GLUE = Path("/usr/lib/stonith/plugins/external")

@@ -19,7 +19,7 @@ from kvmha.resources import system as resources_system
 from kvmha.resources.transition import steering
 from kvmha.resources.transition import system as system_transition
 from kvmha.resources.transition.proposal import Proposal
-from tests.contract.cluster_of_one import SLOW_DUMMY, Inside, started
+from tests.support.real.cluster_of_one import SLOW_DUMMY, Inside, started
 
 OPERATIONS = [{"name": name, "interval": "0", "timeout": "10min"} for name in ("start", "stop")]
 DB1 = """

@@ -20,7 +20,7 @@ from kvmha.pacemaker.schema_resources import Resource
 from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources_system
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 pytestmark = [
     pytest.mark.tries("Pacemaker", "Pacemaker 2.1", on=["Debian 12"]),

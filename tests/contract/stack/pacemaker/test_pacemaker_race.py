@@ -9,8 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from kvmha.pacemaker import system as pacemaker
-from tests import race
-from tests.contract.cluster_of_one import Inside, started
+from tests.support import race
+from tests.support.real.cluster_of_one import Inside, started
 
 ROUNDS = 8
 

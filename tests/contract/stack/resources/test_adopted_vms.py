@@ -27,14 +27,14 @@ from kvmha.resources import desired
 from kvmha.resources import system as resources
 from kvmha.resources.system_domains import adopted
 from kvmha.resources.transition import system_simulation as simulation
-from tests import round_trip
 from tests.conftest import ROOT
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
-from tests.observed import flat_crm
-from tests.unit.health.conftest import healthy  # noqa: F401 - a fixture
-from tests.unit.master.conftest import make_master  # noqa: F401 - a fixture
-from tests.unit.master.standin_minions import StandinMinions
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support import round_trip
+from tests.support.healthy_cluster import healthy  # noqa: F401 - a fixture
+from tests.support.observed import flat_crm
+from tests.support.real.simulated import Simulated
+from tests.support.standin_minions import StandinMinions
+from tests.unit.conftest import make_master  # noqa: F401 - a fixture
 
 pytestmark = pytest.mark.timeout(600)
 ALLOW = {"resource_restart": ["p_mail", "web1"]}

@@ -6,8 +6,6 @@ A cluster runs with ``example``, changed as ``before`` says, and gets the pillar
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 import yaml
 
@@ -16,9 +14,10 @@ from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.simulated import Simulated
+from tests.conftest import ROOT
+from tests.support.real.simulated import Simulated
 
-CASES = sorted((Path(__file__).parents[1] / "cases" / "allow").glob("*.yaml"))
+CASES = sorted((ROOT / "tests" / "cases" / "allow").glob("*.yaml"))
 
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)

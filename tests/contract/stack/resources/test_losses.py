@@ -8,7 +8,7 @@ from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.simulated import Simulated
+from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
 WELL = "every VM can still run if any one node is lost"

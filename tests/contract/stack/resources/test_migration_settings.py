@@ -13,8 +13,8 @@ from kvmha.pillar import load
 from kvmha.resources import desired
 from kvmha.resources import system as resources
 from kvmha.resources.shorthands import PARTS
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support.real.simulated import Simulated
 
 SLOW = {"libvirt.migration": {"bandwidth": 10}}
 USER = {"libvirt.migration": {"user": "migrator"}}

@@ -23,8 +23,8 @@ from kvmha.resources import desired
 from kvmha.resources import system as resources
 from kvmha.resources import system as resources_system
 from kvmha.resources.transition import system_simulation as simulation
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support.real.simulated import Simulated
 
 LEAVE = standby.standby(["ha-host1"], "maintenance")
 DONE = {"call-id": "999"}

@@ -11,8 +11,8 @@ from kvmha.pacemaker import format_crm_simulate
 from kvmha.pillar import load
 from kvmha.resources.transition.system_simulation import simulate, with_down
 from tests.conftest import slow
-from tests.contract.test_uplink_placement import deployed, moves, vm, with_attribute
-from tests.contract.uplink_hosts import HOSTS, A, B, C
+from tests.contract.stack.resources.test_uplink_watch import deployed, moves, vm, with_attribute
+from tests.support.real.uplink_hosts import HOSTS, A, B, C
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
 from kvmha.resources import system_removal as removal
-from tests.contract.simulated import Simulated
+from tests.support.real.simulated import Simulated
 
 STRANGER = '<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"/>'
 MARK = '<rsc_location id="cli-ban-vm-ap1" rsc="vm-ap1" node="ha-host3" score="-INFINITY"/>'

@@ -19,8 +19,8 @@ from kvmha.pillar import load
 from kvmha.resources import desired, system_room
 from kvmha.resources import system as resources
 from kvmha.resources.transition.system_simulation import simulate, with_down
-from tests.contract.cluster_of_three import HOSTS, _usr
-from tests.contract.simulated import Simulated
+from tests.support.real.cluster_of_three import HOSTS, _usr
+from tests.support.real.simulated import Simulated
 
 GIB = 1 << 30
 OPTED_IN = {"strategy": "utilization"}

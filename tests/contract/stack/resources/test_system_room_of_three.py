@@ -9,8 +9,8 @@ import pytest
 
 from kvmha.resources import system_room
 from kvmha.resources.schema_placement import Placement
-from tests.contract.cluster_of_three import HOSTS
-from tests.contract.commands_on_three import site, spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import HOSTS
+from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
 
 @pytest.mark.slow

@@ -11,9 +11,9 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
 from kvmha.resources import desired
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_one import Inside, started
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support.real.cluster_of_one import Inside, started
+from tests.support.real.simulated import Simulated
 
 LEAVE = standby.standby(["ha-host1"], "maintenance")
 

@@ -10,15 +10,14 @@ one transition.
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 import yaml
 
 from kvmha.pillar import load
-from tests.contract.simulated import Simulated
+from tests.conftest import ROOT
+from tests.support.real.simulated import Simulated
 
-STORIES = sorted((Path(__file__).parents[1] / "cases" / "tiers").glob("*.yaml"))
+STORIES = sorted((ROOT / "tests" / "cases" / "tiers").glob("*.yaml"))
 
 
 @pytest.fixture(params=STORIES, ids=lambda path: path.stem)

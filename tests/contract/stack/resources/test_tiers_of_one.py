@@ -16,7 +16,7 @@ from kvmha.pillar import load
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources_system
 from kvmha.resources import tiers
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 ADDRESS = "192.168.56.200"
 

@@ -19,7 +19,7 @@ from kvmha.resources.transition import steering
 from kvmha.resources.transition.system_impact import with_impact
 from kvmha.resources.transition.system_simulation import played, simulate, with_down, with_up
 from kvmha.resources.uplink_watch import networks
-from tests.contract.uplink_hosts import HOSTS, A, B, C, Hosts
+from tests.support.real.uplink_hosts import HOSTS, A, B, C, Hosts
 
 LINKED = "kvmha-has-uplink-eth0"
 

@@ -17,7 +17,7 @@ from kvmha.core.wait import eventually
 from kvmha.pillar import load
 from kvmha.storage import system_answers as answers
 from kvmha.storage.schema import Filesystem
-from tests.contract import disks
+from tests.support.real import disks
 
 
 @pytest.fixture(name="store")

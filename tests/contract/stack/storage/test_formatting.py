@@ -16,7 +16,7 @@ from kvmha.storage.gfs2 import system as gfs2
 from kvmha.storage.local import system as local
 from kvmha.storage.ocfs2 import system as ocfs2
 from tests.conftest import slow
-from tests.contract import disks
+from tests.support.real import disks
 
 
 class Maker(NamedTuple):

@@ -46,8 +46,8 @@ from kvmha.vms.libvirt.system_binding import Binding
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import SYSTEM
 from kvmha.vms.snapshots.system_machine import Machine
-from tests.backup_site import Site, run
 from tests.conftest import ROOT
+from tests.support.backup_site import Site, run
 
 EXAMPLE = ROOT / "pillar/examples/lab.sls"
 NAME, NODE = "model", "ha-host1"

@@ -20,9 +20,9 @@ from hypothesis import HealthCheck, Phase, assume, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule, run_state_machine_as_test
 
-from tests import backup_site
 from tests.conftest import ROOT, slow
-from tests.contract.backup_world import NAME, NODE, VM, new_world
+from tests.contract.stack.vm_backup.backup_world import NAME, NODE, VM, new_world
+from tests.support import backup_site
 
 SEED = 27
 # With their weights. What is done and undone between two backups is the easiest to overlook.

@@ -23,7 +23,7 @@ from kvmha.vm_backup.take import system as system_backup
 from kvmha.vm_backup.transfer import system_save, system_stream
 from kvmha.vms.system_lock import ask_to_end, holder, vm_lock
 from kvmha.vms.tasks import system as tasks
-from tests.backup_site import run, site
+from tests.support.backup_site import run, site
 
 DISKS = [
     {"file": "a.qcow2", "size": "8MiB", "format": "qcow2"},

@@ -10,8 +10,8 @@ from kvmha.vm_backup.restore import system_node as restores
 from kvmha.vm_backup.restore import system_survey
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.transfer.system_load import Damaged
-from tests.contract import disks
-from tests.contract.test_vm_backups import assert_equal, host, vm  # noqa: F401
+from tests.contract.stack.vm_backup.test_on_node import assert_equal, host, vm  # noqa: F401
+from tests.support.real import disks
 
 
 def attempts(vm):

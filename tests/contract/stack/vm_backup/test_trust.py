@@ -15,10 +15,10 @@ from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.store.system_draft import Draft
 from kvmha.vm_backup.store.system_source import find
 from kvmha.vm_backup.transfer.system_load import Damaged
-from tests import backup_site
-from tests.backup_site import run
-from tests.contract.saved_vms import after_each, reseal
-from tests.contract.test_image_guard import Marker, qcow2, with_backing, with_data_file
+from tests.contract.stack.vms.guard.test_guard import Marker, qcow2, with_backing, with_data_file
+from tests.support import backup_site
+from tests.support.backup_site import run
+from tests.support.real.saved_vms import after_each, reseal
 
 NAME = f"trusted{os.getpid()}"
 DISK = {"file": "a.qcow2", "format": "qcow2", "size": "1MiB"}

@@ -12,10 +12,10 @@ from kvmha.core.wait import eventually
 from kvmha.pillar import load
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import desired as build
-from tests.contract import agent_guest
-from tests.contract.libvirtd import as_system
-from tests.contract.test_guest_monitor_agent import resource_agent
-from tests.contract.test_libvirt import private_libvirtd, virsh
+from tests.contract.agents.test_guest_monitor_agent import resource_agent
+from tests.contract.stack.vms.libvirt.test_client import private_libvirtd, virsh
+from tests.support.real import agent_guest
+from tests.support.real.libvirtd import as_system
 
 __all__ = ["private_libvirtd", "resource_agent"]  # fixtures
 pytestmark = pytest.mark.slow

@@ -25,10 +25,10 @@ from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import DISK_MOVE
-from tests import backup_site
 from tests.conftest import slow
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_running_disks import MINION, Site, kill_after
+from tests.contract.stack.vms.test_running_disks import MINION, Site, kill_after
+from tests.support import backup_site
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 QCOW2 = {"file": "disk0.qcow2"}
 

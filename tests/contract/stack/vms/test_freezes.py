@@ -20,9 +20,9 @@ from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.vm_backup.take.system_running import Running
 from kvmha.vms import system_freeze, system_stalls
 from kvmha.vms.system_freeze import Freeze, Freezer
-from tests.backup_site import run, site
-from tests.contract import agent_guest
-from tests.contract.test_vm_install import cpio
+from tests.contract.stack.vms.install.test_install import cpio
+from tests.support.backup_site import run, site
+from tests.support.real import agent_guest
 
 HOOK = {
     "conf": "[general]\nfsfreeze-hook=/hook\n",

@@ -16,7 +16,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.vms import system_images as images
 from kvmha.vms.install import system as install
-from tests.contract.test_libvirt_states import (
+from tests.contract.stack.vms.libvirt.test_states import (
     lab_pillar,
     loaded_states,
     mounted_filesystem,

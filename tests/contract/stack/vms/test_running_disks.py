@@ -26,9 +26,9 @@ from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.libvirt.system_client import Libvirt
 from lab import guest
 from tests.conftest import slow
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_guest_boots import count_reaches
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.lab.test_guest_boots import count_reaches
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 MINION = vm_files.Minion("ha-host1", str, str, print, lambda _: print)
 

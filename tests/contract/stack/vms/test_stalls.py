@@ -15,10 +15,10 @@ from kvmha.core.wait import eventually
 from kvmha.vms import desired_monitor, system_stalls
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.snapshots.system_guest import Guest
-from tests.backup_site import run, site
-from tests.contract import agent_guest
-from tests.contract.libvirtd import as_system
-from tests.contract.test_vm_install import cpio
+from tests.contract.stack.vms.install.test_install import cpio
+from tests.support.backup_site import run, site
+from tests.support.real import agent_guest
+from tests.support.real.libvirtd import as_system
 
 pytestmark = pytest.mark.slow
 

@@ -26,10 +26,10 @@ from kvmha.vms.snapshots import system_catalogue as catalogues
 from kvmha.vms.snapshots.format_catalogue import REVERT, Begun, Catalogue
 from kvmha.vms.system_lock import vm_lock
 from kvmha.vms.tasks.record import BACKUP
-from tests.contract.cluster_of_one import Inside, started
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
-from tests.contract.test_vm_tasks import working
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.vms.tasks.test_tasks import working
+from tests.support.real.cluster_of_one import Inside, started
+from tests.support.real.simulated import Simulated
 
 WEB1 = ("web1",)
 

@@ -18,10 +18,10 @@ from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pillar import load_part
 from kvmha.vms.system_lock import vm_lock
 from kvmha.vms.tasks import system as tasks
-from tests.contract import cluster_of_one
-from tests.contract.cluster_of_three import HOSTS, PATIENCE, cib_with, until
-from tests.contract.commands_on_three import site, spec, three  # noqa: F401
-from tests.standin_power import StandinHost
+from tests.support.real import cluster_of_one
+from tests.support.real.cluster_of_three import HOSTS, PATIENCE, cib_with, until
+from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
+from tests.support.standin_power import StandinHost
 
 pytestmark = pytest.mark.timeout(900)
 STOP = "systemctl stop pacemaker"

@@ -26,8 +26,8 @@ from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
 from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt.system_blocks import Blocks
 from tests.conftest import slow
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_disk_leases import domain
+from tests.contract.stack.vms.leases.test_virtlockd import domain
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 DAEMONS = """
 mkdir -p "$1/run/libvirt" && mount --bind "$1/run/libvirt" /run/libvirt

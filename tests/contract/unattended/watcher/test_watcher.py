@@ -11,7 +11,7 @@ from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.notifications.system_watcher import Observer
 from kvmha.pacemaker.system import LOG
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 
 @pytest.fixture(scope="module")

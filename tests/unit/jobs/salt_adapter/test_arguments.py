@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.salt_adapter.arguments import by_name
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 
 def read(annotation, value):

@@ -15,7 +15,7 @@ from kvmha.resources import desired as cib
 from kvmha.salt_adapter import system_members as members
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.conftest import ROOT
-from tests.unit.master.planning_nodes import PlanningNodes
+from tests.support.planning_nodes import PlanningNodes
 
 USED = ["Pacemaker has run there before"]
 XFS = {"name": "files", "type": "xfs", "device": "/dev/disk/by-id/scsi-files", "mount": "/srv/f"}

@@ -18,8 +18,8 @@ from kvmha.pillar import load_own
 from kvmha.salt_adapter.modules import allowance
 from kvmha.salt_adapter.system_salt_master import Master
 from tests.conftest import ROOT
-from tests.observed import observed
-from tests.unit.master.planning_nodes import PlanningNodes
+from tests.support.observed import observed
+from tests.support.planning_nodes import PlanningNodes
 
 
 class Nodes(PlanningNodes):

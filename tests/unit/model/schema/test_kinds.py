@@ -12,7 +12,7 @@ from kvmha.pillar import load
 from kvmha.schema.fields import classes_of, fields_of
 from kvmha.schema.kinds import UNQUOTED, Unreadable, read, usual_time
 from kvmha.spec.cluster import ClusterSpec
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 TEXTS = ("text", "name", "word", "path", "device", "address")
 FIELDS = [

@@ -6,8 +6,8 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.observing.problems import gates, guests
-from tests.observed import snapshot_from
-from tests.unit.health.seen import SBD, STORE, change, lines, problems
+from tests.support.observed import snapshot_from
+from tests.support.seen import SBD, STORE, change, lines, problems
 
 ALL = list(gates.GATES)
 

@@ -8,8 +8,8 @@ from kvmha.core.errors import texts
 from kvmha.deployment import preflight
 from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
-from tests.observed import snapshot_from
-from tests.unit.health.seen import NAMES, STORE, hosts, lines
+from tests.support.observed import snapshot_from
+from tests.support.seen import NAMES, STORE, hosts, lines
 
 DISKS = [f"/dev/disk/by-id/sbd{number}" for number in range(3)]
 

@@ -11,7 +11,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates, guests
 from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
-from tests.observed import look_at, snapshot_from
+from tests.support.observed import look_at, snapshot_from
 
 MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
 

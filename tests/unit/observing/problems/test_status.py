@@ -21,7 +21,7 @@ from kvmha.observing.problems.status import Status
 from kvmha.observing.views.text import WIDTH, text
 from kvmha.pillar import load
 from tests.conftest import ROOT
-from tests.observed import snapshot_from
+from tests.support.observed import snapshot_from
 
 FOLDER = ROOT / "tests/cases/status"
 CASES = sorted(path for path in FOLDER.iterdir() if path.is_dir())

@@ -12,8 +12,8 @@ from kvmha.config_backup.system_store import Store
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import status
 from kvmha.observing.views import system_deleted
-from tests.observed import snapshot_from
-from tests.unit.health.test_status import SPEC, read
+from tests.support.observed import snapshot_from
+from tests.unit.observing.problems.test_status import SPEC, read
 
 HAS, LACKS = '<primitive id="vm-ap2"/>', '<primitive id="vm-ap22"/>'
 WANTED, ABSENT = [{"name": "ap2"}], [{"name": "ap2", "state": "absent"}]

@@ -9,7 +9,7 @@ from kvmha.observing.problems.stopping import reset, resets
 from kvmha.operations.maintenance import system_services
 from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.rolling_restart import system_node as rolling_restart
-from tests.observed import observed
+from tests.support.observed import observed
 
 
 def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_none():

@@ -18,8 +18,8 @@ from kvmha.observing.views.text import text
 from kvmha.observing.views.watch import changes
 from kvmha.observing.views.watch.frame import Frame
 from kvmha.observing.views.watch.watch import Watch
-from tests.unit.health.seen import NAMES
-from tests.unit.health.test_status import SPEC, found_in
+from tests.support.seen import NAMES
+from tests.unit.observing.problems.test_status import SPEC, found_in
 
 WELL = found_in("healthy")
 SLOW = Unknown("too slow")

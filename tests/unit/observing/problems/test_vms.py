@@ -9,8 +9,8 @@ from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.grouping import grouped
 from kvmha.observing.problems.status import combined
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
-from tests.observed import flat_crm, snapshot_from
-from tests.unit.health.seen import NAMES, problems
+from tests.support.observed import flat_crm, snapshot_from
+from tests.support.seen import NAMES, problems
 
 MENDED = "fix the cause, then crm_resource --cleanup"
 

@@ -8,7 +8,7 @@ from kvmha.observing.problems import vms as problems_vms
 from kvmha.operations.vm_snapshot.system_master import text
 from kvmha.vms.snapshots import listing
 from kvmha.vms.snapshots.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage
-from tests.observed import observed
+from tests.support.observed import observed
 
 DAY, MIB = 86_400, 1024**2
 SAVED = (Saved("one", 1, 0.0, "kernel", is_quiesced=True), Saved("two", 2, DAY))

@@ -16,7 +16,7 @@ from kvmha.observing.views.page.html import of_cluster
 from kvmha.operations.vm_list import system_master as vm_list
 from kvmha.operations.vm_list.system_node import Details
 from kvmha.vms.usage.readings import Counters, Reading, Readings, VmUsage
-from tests.unit.drills.test_cluster_page import SPEC, crowded
+from tests.unit.observing.views.page.test_overview import SPEC, crowded
 
 VM = SPEC.vms[0]
 RATES = Counters(0.5, 1024, 2048, None, None)

@@ -19,7 +19,7 @@ from kvmha.deployment.steps import Step
 from kvmha.deployment.survey import StepPlan
 from kvmha.observing.facts.leader import seen_by
 from kvmha.pillar import load
-from tests.observed import observed
+from tests.support.observed import observed
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", "5000", "12000", Disruption.RELOAD)

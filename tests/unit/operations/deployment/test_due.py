@@ -9,7 +9,7 @@ from kvmha.deployment.stages import rows
 from kvmha.deployment.steps import MasterStep
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
-from tests.observed import observed
+from tests.support.observed import observed
 
 
 def test_each_step_of_the_master_runs_if_it_alone_has_a_change(example):

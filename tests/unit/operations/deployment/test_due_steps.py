@@ -11,7 +11,7 @@ from kvmha.deployment import sls
 from kvmha.deployment.stages import steps
 from kvmha.pillar import load
 from kvmha.pillar.document import PLANNED
-from tests.unit.master.test_states import deployed, nodes, states  # noqa: F401 - fixtures
+from tests.unit.jobs.salt_adapter.test_states import deployed, nodes, states  # noqa: F401 - fixtures
 
 ALL = ["ha-host1", "ha-host2", "ha-host3"]
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", 1000, 2000)

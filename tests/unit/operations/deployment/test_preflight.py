@@ -9,7 +9,7 @@ from kvmha.core.errors import Problem, texts
 from kvmha.deployment import preflight
 from kvmha.observing.problems.grouping import grouped
 from kvmha.pillar import load
-from tests.unit.health.seen import NAMES, SBD, STORE, change, hosts
+from tests.support.seen import NAMES, SBD, STORE, change, hosts
 
 
 def test_right_hosts_pass_preflight(spec, facts):

@@ -7,7 +7,7 @@ import pytest
 from kvmha.deployment import preflight
 from kvmha.observing.facts.system_host import facts as host_facts
 from kvmha.pillar import load
-from tests.unit.health.seen import hosts
+from tests.support.seen import hosts
 
 
 @pytest.mark.parametrize(

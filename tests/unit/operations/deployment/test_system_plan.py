@@ -16,8 +16,8 @@ from kvmha.deployment.node_steps import LIVE
 from kvmha.jobs import system_silence
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter.system_salt_master import Master
-from tests.observed import observed
-from tests.unit.master.planning_nodes import PlanningNodes
+from tests.support.observed import observed
+from tests.support.planning_nodes import PlanningNodes
 
 TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", "5000", "10000")
 

@@ -16,7 +16,7 @@ from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.vms.domain import desired as domain
 from tests.conftest import ROOT
-from tests.unit.master.planning_nodes import PlanningNodes
+from tests.support.planning_nodes import PlanningNodes
 
 CIB = """<configuration><resources><primitive id="vm-web1"><meta_attributes id="m">
 <nvpair id="r" name="target-role" value="{}"/></meta_attributes></primitive></resources>

@@ -16,9 +16,9 @@ from kvmha.drills.record import Record
 from kvmha.drills.schema import Drill, Step
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.pillar import load
-from tests.observed import changed as with_facts
-from tests.observed import observed as observed_node
-from tests.unit.drills.simulation import Cluster
+from tests.support.observed import changed as with_facts
+from tests.support.observed import observed as observed_node
+from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
 

@@ -13,7 +13,7 @@ from kvmha.drills.expectations import Setting
 from kvmha.drills.record import Record
 from kvmha.drills.schema import Step
 from kvmha.pillar import load
-from tests.unit.drills.simulation import Cluster
+from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
 LOSSES = ("lose_san", "hang_san", "lose_vm_disk")

@@ -8,7 +8,7 @@ from kvmha.drills import invariants
 from kvmha.drills.invariants import NAMES, Terms, breaches
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.pillar import load
-from tests.observed import observed as observed_node
+from tests.support.observed import observed as observed_node
 
 QUORUM, GRACE, VM, ADDRESS, DISK, SAID = NAMES
 

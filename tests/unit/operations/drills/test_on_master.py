@@ -17,7 +17,7 @@ from kvmha.drills import system_master as drill_runs
 from kvmha.drills.record import Record
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.salt_adapter.waiting import WORKING
-from tests.unit.drills.simulation import Cluster
+from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
 

@@ -14,10 +14,10 @@ from kvmha.drills.expectations import Setting
 from kvmha.drills.faults import kinds as faults
 from kvmha.drills.schema import FAULTS, NEEDED, Step, selector
 from kvmha.pillar import load
-from tests.check_all import check_all
 from tests.conftest import ROOT
-from tests.observed import changed as with_facts
-from tests.unit.drills.simulation import Cluster
+from tests.support.check_all import check_all
+from tests.support.observed import changed as with_facts
+from tests.unit.operations.drills.simulation import Cluster
 
 CASES = sorted((ROOT / "tests/cases/drills").glob("*.yaml"))
 NAMES = ("ha-host1", "ha-host2", "ha-host3")

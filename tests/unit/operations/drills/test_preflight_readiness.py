@@ -12,9 +12,9 @@ from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.checks import status
 from kvmha.pillar import load
-from tests import observed
-from tests.planted import CASES, refusals
-from tests.unit.health.test_status import SPEC, found_in
+from tests.support import observed
+from tests.support.planted import CASES, refusals
+from tests.unit.observing.problems.test_status import SPEC, found_in
 
 
 @pytest.mark.parametrize("folder", CASES, ids=lambda folder: folder.name)

@@ -14,7 +14,7 @@ from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync.export import export
 from kvmha.pillar import load_part
 from tests.conftest import ROOT
-from tests.domain_leaves import ways, without
+from tests.support.domain_leaves import ways, without
 
 CASES = {
     folder.name: export(corosync_conf.parse((folder / "corosync.conf").read_text()))

@@ -20,8 +20,8 @@ from kvmha.pillar import load, load_part
 from kvmha.schema.fields import class_of, fields_of
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.part import is_part
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 
 def every_word(scope=CorosyncPart, prefix="", place=()):

@@ -9,8 +9,8 @@ from kvmha.corosync import format_conf, misplaced
 from kvmha.corosync import system as corosync
 from kvmha.corosync.keys import every_option
 from kvmha.pillar.loader import load_part
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 KNOWN = [path for path, meta in every_option() if meta.kind != "scalars"]
 

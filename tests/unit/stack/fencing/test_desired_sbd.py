@@ -13,7 +13,7 @@ from kvmha.disks.format_sbd import Header, Timeouts
 from kvmha.fencing import desired_sbd as sbd
 from kvmha.fencing.schema import Fencing, Sbd
 from kvmha.pillar import load
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 CONFIG = "/etc/default/sbd"
 RIGHT = Timeouts(15, 30)

@@ -13,7 +13,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.system_services import fenced
 from kvmha.observing.views import system_fencing_history
 from kvmha.pillar import load
-from tests.observed import observed
+from tests.support.observed import observed
 
 NOW = datetime(2027, 1, 2, 3, 4, 5)
 PACEMAKER_21 = """\

@@ -8,8 +8,8 @@ import pytest
 import yaml
 
 from kvmha.host import format_sysconfig as sysconfig
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 PATH = "/etc/default/sbd"
 CASES = sorted((ROOT / "tests/cases/sysconfig").iterdir())

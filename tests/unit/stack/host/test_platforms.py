@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for, refuse_unavailable
 from kvmha.pillar import load
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 KNOWN = [
     ({"os_family": "Debian", "os": "Debian", "osmajorrelease": 12}, "Debian"),

@@ -10,7 +10,7 @@ from kvmha.pacemaker.options import (
     PROPERTIES,
     UNKNOWN,
 )
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 ALL = [PROPERTIES, META_ATTRIBUTES, FENCING_DEVICE]
 OPTIONS = {

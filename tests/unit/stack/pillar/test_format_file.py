@@ -8,7 +8,7 @@ import yaml
 from kvmha.core.errors import Problem
 from kvmha.pillar import format_file as pillar_file
 from kvmha.pillar.numbers import reread
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 TEXT = """\
 # a comment

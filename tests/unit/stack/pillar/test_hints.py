@@ -14,8 +14,8 @@ from kvmha.core.errors import InvalidInput
 from kvmha.pillar import doubts, load
 from kvmha.schema.places import places
 from kvmha.spec.cluster import ClusterSpec
-from tests.check_all import check_all
-from tests.unit.pillar.test_spec_load import SHAPES
+from tests.support.check_all import check_all
+from tests.unit.stack.pillar.test_loader import SHAPES
 
 
 def problems(data):

@@ -15,8 +15,8 @@ from salt.loader.context import LoaderContext
 from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load
 from kvmha.spec.cluster import ClusterSpec
-from tests.check_all import check_all
-from tests.junk import spoil
+from tests.support.check_all import check_all
+from tests.support.junk import spoil
 
 
 @pytest.fixture

@@ -9,8 +9,8 @@ from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load
 from kvmha.pillar.validate import check
 from kvmha.spec.rules import RULES
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 CASES = ROOT / "tests/cases/spec"
 

@@ -19,8 +19,8 @@ from kvmha.observing.problems import gates
 from kvmha.observing.problems.checks import status
 from kvmha.storage import system_answers, system_health
 from kvmha.storage.format_health import Paths
-from tests.observed import look_at, snapshot_from
-from tests.unit.health.seen import SBD, lines
+from tests.support.observed import look_at, snapshot_from
+from tests.support.seen import SBD, lines
 
 # In the format of multipath_status in the kernel's drivers/md/dm-mpath.c, with service-time.
 MAPS = """\

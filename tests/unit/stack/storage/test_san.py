@@ -26,8 +26,8 @@ from kvmha.storage.multipath import format as multipath_conf
 from kvmha.storage.multipath.blacklist import DiskPath
 from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden
 from tests.conftest import ROOT
-from tests.unit.health.conftest import facts  # noqa: F401 - fixture
-from tests.unit.health.seen import hosts
+from tests.support.healthy_cluster import facts  # noqa: F401 - fixture
+from tests.support.seen import hosts
 
 CASES = ROOT / "tests/cases"
 SECRETS = {"san": "in-the-lab-only", "san.back": "said-back-by-the-lab"}

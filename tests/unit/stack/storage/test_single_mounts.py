@@ -10,7 +10,7 @@ from kvmha.observing.problems import storage as problems_storage
 from kvmha.observing.problems.status import combined
 from kvmha.pillar import load
 from kvmha.resources.shorthands import shorthand
-from tests.observed import snapshot_from
+from tests.support.observed import snapshot_from
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]
 

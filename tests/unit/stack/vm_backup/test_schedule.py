@@ -35,7 +35,7 @@ from kvmha.vms import system_backup_state
 from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
 from kvmha.vms.system_lock import holder, vm_lock
 from kvmha.vms.tasks.system import Cancelled, running
-from tests.observed import observed
+from tests.support.observed import observed
 
 SETTINGS = {"directory": "/mnt/nas", "every": "1d", "hour": 22, "prove_every": "7d"}
 

@@ -18,8 +18,8 @@ from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.pacemaker.system_poweroff import Request
 from kvmha.resources.agents import retry
 from kvmha.vms.tasks import system as tasks
-from tests.small_tmpfs import fill, tmpfs
-from tests.standin_power import StandinHost
+from tests.support.small_tmpfs import fill, tmpfs
+from tests.support.standin_power import StandinHost
 
 ASK, ORDERLY, FORCE = "virsh --connect qemu:///system shutdown", "systemctl poweroff", "poweroff"
 STOP, TERM, KILL = "systemctl stop pacemaker", "kill -s TERM", "kill -s KILL"

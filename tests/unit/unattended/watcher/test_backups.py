@@ -17,7 +17,7 @@ from kvmha.notifications import system_watcher as watcher
 from kvmha.storage import system_answers
 from kvmha.vm_backup import desired
 from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History
-from tests.unit.notifications.test_lasting_problems import H1, H2, HOSTS, StandInCluster
+from tests.unit.unattended.watcher.test_watcher import H1, H2, HOSTS, StandInCluster
 
 VMS = [f"vm{number}" for number in range(60)]
 ENDED = "resolved backup_failed: No backup is failed or overdue any more."

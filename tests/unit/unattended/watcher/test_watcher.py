@@ -28,7 +28,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pacemaker import format_crm_mon as crm_mon
 from kvmha.pillar.loader import load
 from tests.conftest import ROOT
-from tests.observed import observed
+from tests.support.observed import observed
 
 HOSTS = H1, H2, H3 = "ha-host1", "ha-host2", "ha-host3"
 REASON = "Cannot access storage file"

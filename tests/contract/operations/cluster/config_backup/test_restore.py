@@ -23,7 +23,7 @@ from kvmha.pacemaker import system_archive as archive
 from kvmha.pillar import load, load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources_system
-from tests.contract.cluster_of_one import CONF, Inside, started
+from tests.support.real.cluster_of_one import CONF, Inside, started
 
 MASTER, NODE, STRANGER = (rsa.generate_private_key(65537, 2048) for _ in range(3))
 

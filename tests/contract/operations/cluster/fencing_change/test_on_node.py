@@ -25,9 +25,9 @@ from kvmha.pacemaker.cib import document, merge, watchdog_wait
 from kvmha.pillar import load
 from kvmha.resources import system as resources
 from kvmha.resources.desired import build
-from tests.contract.cluster_of_one import Inside, started
-from tests.contract.test_fencing import NODES, WATCHDOG
-from tests.contract.test_sbd_resource import loop_device, wait_for
+from tests.contract.stack.fencing.test_fencing import NODES, WATCHDOG
+from tests.contract.stack.fencing.test_sbd_resource import loop_device, wait_for
+from tests.support.real.cluster_of_one import Inside, started
 
 DEBIAN = {"os": "Debian", "os_family": "Debian", "osrelease": "12", "osmajorrelease": 12}
 BOARD = {"name": "board", "agent": "fence_apc", "nodes": list(NODES), "params": {"ssh": True}}

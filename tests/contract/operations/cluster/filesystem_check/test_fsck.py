@@ -15,7 +15,7 @@ from kvmha.core.runner import Runner
 from kvmha.operations.filesystem_check import system_fsck as fsck
 from kvmha.operations.filesystem_check import system_node
 from kvmha.storage.schema import Filesystem, Storage
-from tests.contract import disks
+from tests.support.real import disks
 
 MKFS = {
     "ocfs2": "-q -M local -b 4K -J size=4M",  # a repair of a clustered one needs DLM

@@ -9,8 +9,8 @@ from kvmha.operations.filesystem_check import system_hold
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import history
 from kvmha.resources import retries
-from tests.contract.cluster_of_three import until
-from tests.contract.commands_on_three import site, spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import until
+from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 

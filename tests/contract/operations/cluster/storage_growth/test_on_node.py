@@ -29,9 +29,9 @@ from kvmha.storage.growth import format as growth_format
 from kvmha.storage.growth import system_layers
 from kvmha.storage.local import system as local
 from kvmha.storage.lvm import system as lvm
-from tests.contract import disks
-from tests.contract.disks import MIB
-from tests.contract.test_lvm_report import pair
+from tests.contract.stack.storage.lvm.test_lvm import pair
+from tests.support.real import disks
+from tests.support.real.disks import MIB
 
 __all__ = ["pair"]
 CAP_SYS_RESOURCE = 24

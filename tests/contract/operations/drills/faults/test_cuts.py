@@ -19,8 +19,8 @@ from kvmha.drills.faults.format_packet_filter import Peer
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
 from kvmha.drills.faults.system_fault import Here
 from kvmha.pillar import load
-from tests.contract import hosts
-from tests.contract.disks import needs, run
+from tests.support.real import hosts
+from tests.support.real.disks import needs, run
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]
 # What a host may have, and the programs that are to be found on it then.

@@ -7,8 +7,8 @@ import shlex
 import pytest
 
 from kvmha.drills.faults.system_migration import ABORTING
-from tests.contract.firmware_hosts import VIRSH
 from tests.long.linked_hosts import linked
+from tests.support.real.firmware_hosts import VIRSH
 
 
 @pytest.mark.slow

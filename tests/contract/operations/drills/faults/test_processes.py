@@ -21,7 +21,7 @@ from kvmha.drills.faults import system_processes as processes
 from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
 from kvmha.drills.faults.system_fault import Here
 from kvmha.pillar import load
-from tests.contract.disks import MIB, loop, needs, run, sparse
+from tests.support.real.disks import MIB, loop, needs, run, sparse
 
 DAEMON = "dlm_controld"
 

@@ -9,9 +9,9 @@ import pytest
 
 from kvmha.drills import report
 from kvmha.observing.views.page.html import of_cluster
-from tests.chromium import chromium
-from tests.drill_records import H1, H2, RECORDS
-from tests.unit.drills.test_cluster_page import crowded
+from tests.support.chromium import chromium
+from tests.support.drill_records import H1, H2, RECORDS
+from tests.unit.observing.views.page.test_overview import crowded
 
 PHONE, DESK = 390, 1280
 PAGES = (*RECORDS, "status")

@@ -20,7 +20,7 @@ from kvmha.operations.node_removal import system_node as removal
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load, load_part
 from tests.conftest import ROOT
-from tests.contract import cluster_of_one, disks
+from tests.support.real import cluster_of_one, disks
 
 MANUAL = (ROOT / "docs/how-to/nodes.md").read_text(encoding="utf-8")
 REMOVE = MANUAL[MANUAL.index("## Remove a node") :]

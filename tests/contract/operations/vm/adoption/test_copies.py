@@ -19,7 +19,7 @@ from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import ADOPTION
-from tests.contract import disks, libvirtd, two_libvirts
+from tests.support.real import disks, libvirtd, two_libvirts
 
 DOMAIN = """<domain type="qemu"><name>{}</name><memory unit="MiB">32</memory>
 <os><type arch="x86_64">hvm</type></os><devices>{}</devices></domain>"""

@@ -12,7 +12,7 @@ from kvmha.calls.system_node_calls import request
 from kvmha.compat.system_salt_master import adoption_plan
 from kvmha.core.wait import eventually
 from lab import guest
-from tests.contract import two_libvirts
+from tests.support.real import two_libvirts
 
 DOMAIN = """
 <domain type="qemu">

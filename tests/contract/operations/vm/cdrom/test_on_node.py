@@ -30,9 +30,9 @@ from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.system_disks import awaits_installer
 from kvmha.vms.tasks import system as tasks
-from tests import installer_cd
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_running_disks import MINION
+from tests.contract.stack.vms.test_running_disks import MINION
+from tests.support import installer_cd
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 pytestmark = pytest.mark.timeout(900)
 IPXE = "/usr/lib/ipxe/ipxe.iso"

@@ -24,10 +24,10 @@ from kvmha.vms.snapshots import system as snapshots
 from kvmha.vms.snapshots.system_machine import Machine
 from kvmha.vms.system_lock import ask_to_end
 from kvmha.vms.tasks import system as tasks
-from tests.backup_site import run
-from tests.contract.snapshot_site import opened
-from tests.contract.test_running_disks import MINION
-from tests.contract.test_snapshots import BASES, write
+from tests.contract.operations.vm.snapshot.test_on_node import BASES, write
+from tests.contract.stack.vms.test_running_disks import MINION
+from tests.support.backup_site import run
+from tests.support.real.snapshot_site import opened
 
 WEB2 = Request("web1", "web2")
 ONLINE = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}

@@ -20,8 +20,8 @@ from kvmha.vms import system_images as images
 from kvmha.vms import system_lock as lock
 from kvmha.vms.domain import format as domain
 from kvmha.vms.tasks import system as tasks
-from tests.contract import disks
-from tests.contract.exported_vms import (
+from tests.support.real import disks
+from tests.support.real.exported_vms import (
     BOOTS_DATA,
     GENID,
     IDENTITY,

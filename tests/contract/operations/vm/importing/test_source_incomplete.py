@@ -16,8 +16,8 @@ from kvmha.core.values import MIB, SECTOR, rounded_up
 from kvmha.operations.vm_import import system_package, system_source
 from kvmha.pillar import load
 from kvmha.vms import system_images as images
-from tests.contract import disks
-from tests.contract.exported_vms import Importer, manifest, ova
+from tests.support.real import disks
+from tests.support.real.exported_vms import Importer, manifest, ova
 
 GRAIN = 64 * 1024
 SIZE = 32 * MIB + GRAIN + SECTOR  # two grain tables, and a part of a grain

@@ -20,9 +20,9 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.storage import system_answers
-from tests.contract import libvirtd
-from tests.contract.test_libvirt_states import loaded_states, no_log_kept_for_later
-from tests.observed import observed
+from tests.contract.stack.vms.libvirt.test_states import loaded_states, no_log_kept_for_later
+from tests.support.observed import observed
+from tests.support.real import libvirtd
 
 __all__ = ["loaded_states", "no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(900)

@@ -29,8 +29,8 @@ from kvmha.migration.system_host import Host
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
-from tests.contract import libvirtd
-from tests.observed import observed
+from tests.support.observed import observed
+from tests.support.real import libvirtd
 
 pytestmark = pytest.mark.timeout(900)
 NAMED = "<cpu mode='custom'><model>Nehalem</model></cpu>"

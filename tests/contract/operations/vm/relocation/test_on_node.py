@@ -21,7 +21,7 @@ from kvmha.vm_backup.take.system import back_up
 from kvmha.vms.domain import system as vm_files
 from lab import linux_guest
 from tests.conftest import ROOT
-from tests.contract.relocation_site import MINION, NODE, RESTART, opened
+from tests.contract.operations.vm.relocation_site import MINION, NODE, RESTART, opened
 
 pytestmark = [
     pytest.mark.timeout(3600),

@@ -20,7 +20,7 @@ from kvmha.vm_backup.take.system import back_up
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain import system as vm_domain
-from tests.contract.relocation_site import MINION, opened
+from tests.contract.operations.vm.relocation_site import MINION, opened
 
 pytestmark = [pytest.mark.timeout(1800), pytest.mark.filterwarnings("ignore:.*fork")]
 TPM = {"tpms": [{"model": "tpm-tis", "backend": {"type": "emulator", "version": "2.0"}}]}

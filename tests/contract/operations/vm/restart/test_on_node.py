@@ -12,9 +12,9 @@ from kvmha.pillar import load, load_part
 from kvmha.resources import desired as build
 from kvmha.resources import retries
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_one import Inside, started
-from tests.contract.simulated import Simulated
-from tests.contract.test_vm_leaves import Reading
+from tests.contract.stack.resources.test_system_removal import Reading
+from tests.support.real.cluster_of_one import Inside, started
+from tests.support.real.simulated import Simulated
 
 
 @pytest.fixture(scope="module")

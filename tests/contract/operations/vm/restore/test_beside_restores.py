@@ -26,9 +26,9 @@ from kvmha.vm_backup.transfer import system_load
 from kvmha.vms.domain import format as domain
 from kvmha.vms.tasks.record import RESTORE
 from kvmha.vms.tasks.system import running
-from tests.contract import disks
-from tests.contract.saved_vms import after_each
-from tests.contract.test_vm_restore import FULL, WEB1, data_of, deployed, rebuild  # noqa: F401
+from tests.contract.operations.vm.restore.test_on_node import FULL, WEB1, data_of, deployed, rebuild  # noqa: F401
+from tests.support.real import disks
+from tests.support.real.saved_vms import after_each
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork")
 FORKS = multiprocessing.get_context("fork")

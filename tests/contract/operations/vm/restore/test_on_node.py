@@ -21,9 +21,9 @@ from kvmha.vms.domain.identity import derived_mac
 from kvmha.vms.snapshots import system_catalogue as catalogue
 from kvmha.vms.snapshots.format_catalogue import Catalogue, Saved
 from kvmha.vms.system_disks import note_install
-from tests.contract import disks
-from tests.contract.disks import MIB, run
-from tests.contract.saved_vms import Site, reseal, tree
+from tests.support.real import disks
+from tests.support.real.disks import MIB, run
+from tests.support.real.saved_vms import Site, reseal, tree
 
 FULL, LATER = "20261226T010000Z", "20261227T010000Z"
 WEB1 = {

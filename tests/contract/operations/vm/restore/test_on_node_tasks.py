@@ -21,10 +21,10 @@ from kvmha.vms.domain import format as domain
 from kvmha.vms.system_lock import ask_to_end
 from kvmha.vms.tasks.record import CANCELLED, RESTORE
 from kvmha.vms.tasks.system import Cancelled, latest
-from tests.contract import disks
-from tests.contract.disks import MIB, run
-from tests.contract.saved_vms import after_each, reseal, tree
-from tests.contract.test_vm_restore import FULL, LATER, backup, data_of, deployed  # noqa: F401
+from tests.contract.operations.vm.restore.test_on_node import FULL, LATER, backup, data_of, deployed  # noqa: F401
+from tests.support.real import disks
+from tests.support.real.disks import MIB, run
+from tests.support.real.saved_vms import after_each, reseal, tree
 
 
 def edit_xml(site, old: str, new: str) -> None:

@@ -11,8 +11,8 @@ from kvmha.core.errors import Refused
 from kvmha.vm_backup.restore import system_stop as stop
 from kvmha.vms.tasks.record import RESTORE
 from kvmha.vms.tasks.system import running
-from tests.contract.cluster_of_three import until
-from tests.contract.commands_on_three import location, site, spec, three  # noqa: F401
+from tests.support.real.cluster_of_three import until
+from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 
 pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 

@@ -25,9 +25,9 @@ from kvmha.vms.snapshots import system_checks, system_guest
 from kvmha.vms.snapshots import system_layers as layers
 from kvmha.vms.system_lock import ask_to_end
 from kvmha.vms.tasks.record import BACKUP, RESTORE
-from tests.contract.snapshot_site import opened
-from tests.contract.test_running_disks import MINION
-from tests.contract.test_vm_tasks import working
+from tests.contract.stack.vms.tasks.test_tasks import working
+from tests.contract.stack.vms.test_running_disks import MINION
+from tests.support.real.snapshot_site import opened
 
 BASES = ["a.raw", "b.qcow2"]
 MIB = 1024**2

@@ -11,11 +11,12 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources import system as resources
-from tests import round_trip
+from tests.conftest import ROOT
 from tests.fuzz import cibs, report
+from tests.support import round_trip
 
 SCHEMAS = Path("/usr/share/pacemaker")
-CASES = Path(__file__).parents[1] / "cases"
+CASES = ROOT / "tests" / "cases"
 FILES = sorted([*(CASES / "cib_words").glob("*/cib.xml"), *(CASES / "cib_corpus").iterdir()])
 # What the schema rejects, on purpose.
 REJECTED = {

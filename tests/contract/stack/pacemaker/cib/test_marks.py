@@ -14,7 +14,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pillar import load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources_system
-from tests.contract.cluster_of_one import Inside, started
+from tests.support.real.cluster_of_one import Inside, started
 
 SPEC = {
     "cib": {

@@ -16,9 +16,10 @@ from kvmha.pacemaker.cib.match import printed
 from kvmha.pillar import load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
-from tests.contract.cluster_of_one import Inside, started
+from tests.conftest import ROOT
+from tests.support.real.cluster_of_one import Inside, started
 
-CORPUS = sorted((Path(__file__).parents[1] / "cases" / "cib_corpus").glob("*.xml"))
+CORPUS = sorted((ROOT / "tests" / "cases" / "cib_corpus").glob("*.xml"))
 # What is of another schema than the tools here, or of none.
 FOREIGN = {"pacemaker_3_0", "heartbeat_1_0"}
 

@@ -14,9 +14,9 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources import system as resources
-from tests import round_trip, taken_out
-from tests.contract.test_cib_accepted import VALID, names
-from tests.unit.pacemaker.test_cib_properties import LONG, examples
+from tests.contract.stack.pacemaker.cib.test_document import VALID, names
+from tests.support import round_trip, taken_out
+from tests.unit.stack.pacemaker.cib.test_merge import LONG, examples
 
 KEPT = "is in the cluster but not in the pillar: kept"
 REFUSALS = ("CIB_CONTRADICTION", "Pacemaker would not accept the changed CIB")

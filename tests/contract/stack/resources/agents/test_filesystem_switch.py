@@ -23,8 +23,8 @@ from kvmha.resources.agents.system import FOLDER
 from kvmha.resources.desired import of_words
 from kvmha.resources.parts import after, clone, op, values
 from kvmha.storage.schema import Filesystem
-from tests.contract import mounts
-from tests.contract.cluster_of_three import HOSTS, VERSIONS, started, until
+from tests.support.real import mounts
+from tests.support.real.cluster_of_three import HOSTS, VERSIONS, started, until
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 

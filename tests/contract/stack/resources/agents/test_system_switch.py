@@ -31,8 +31,8 @@ from kvmha.resources.agents.virtual_domain import AGENT, STOCK
 from kvmha.resources.desired import of_words
 from kvmha.resources.parts import clone
 from tests.conftest import ROOT
-from tests.contract.cluster_of_one import Inside, inside, started
 from tests.pieces.pillars import one_vm
+from tests.support.real.cluster_of_one import Inside, inside, started
 
 AGENTS = Path("/usr/lib/ocf/resource.d")
 STAND_IN = """#!/bin/sh
@@ -151,7 +151,7 @@ def test_nothing_is_switched_while_a_node_lacks_the_agent(node):
 def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
     job = (
         "from kvmha.core.runner import Runner\n"
-        "from tests.contract.test_agent_switch import AGENT, desired, system_switch\n"
+        f"from {__name__} import AGENT, desired, system_switch\n"
         "system_switch.run(Runner(), desired(AGENT))"
     )
     node.run(["touch", "/run/slow"])

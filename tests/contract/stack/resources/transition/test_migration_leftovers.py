@@ -12,8 +12,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import pause
 from kvmha.resources.transition import steering
 from kvmha.resources.transition.outcome import MigrationFailed
-from tests.contract import test_migration_failures as failures
-from tests.contract.commands_on_three import site, spec, three  # noqa: F401
+from tests.contract.agents import test_migration_failures as failures
+from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 import yaml
 
@@ -16,8 +14,9 @@ from kvmha.pacemaker.cib import document, merge
 from kvmha.pillar import load, load_part
 from kvmha.resources import desired as build
 from kvmha.resources import system as resources
+from tests.conftest import ROOT
 
-CASES = sorted((Path(__file__).parents[1] / "cases" / "previews").iterdir())
+CASES = sorted((ROOT / "tests" / "cases" / "previews").iterdir())
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)

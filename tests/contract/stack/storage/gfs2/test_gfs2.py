@@ -19,7 +19,7 @@ from kvmha.resources import desired as cib
 from kvmha.storage import system_platform
 from kvmha.storage.gfs2 import desired as build
 from kvmha.storage.gfs2 import system as gfs2
-from tests.contract import disks
+from tests.support.real import disks
 
 SIZE = 300 * disks.MIB
 pytestmark = pytest.mark.usefixtures("_programs")

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from kvmha.storage.iscsi.system import NODES
+from tests.conftest import ROOT
 
-ROOT = Path(__file__).parents[2]
 IQN = "iqn.2026-11.lab.kvmha:san"
 SECRETS = {"san": "pa55 w#rd-in", "san.back": "pa55-out"}
 # open-iscsi keeps its records in the first on Debian 12, in the second on Debian 13.

@@ -12,7 +12,7 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.pillar import load
 from kvmha.storage.local import desired as build
 from kvmha.storage.local import system as filesystem
-from tests.contract import disks
+from tests.support.real import disks
 
 SIZE = 320 * disks.MIB
 pytestmark = pytest.mark.usefixtures("_programs")

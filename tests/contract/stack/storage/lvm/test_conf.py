@@ -14,7 +14,7 @@ from kvmha.pillar import load
 from kvmha.storage.lvm import format_conf as lvm_conf
 from kvmha.storage.lvm import format_filter as lvm_filter
 from kvmha.storage.lvm.system_conf import apply_config, plan_config
-from tests.contract import disks
+from tests.support.real import disks
 
 LUN = "/dev/mapper/db"
 OURS = ["r|^/dev/mapper/db([-_]part[0-9]+)?$|", lvm_filter.MATCH_LINKS]

@@ -20,7 +20,7 @@ from kvmha.storage.lvm import format_conf as lvm_conf
 from kvmha.storage.lvm import format_report as lvm_report
 from kvmha.storage.lvm import system as lvm
 from kvmha.storage.lvm import system_conf
-from tests.contract import disks
+from tests.support.real import disks
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
 SYSTEM = Path("/etc/lvm/lvm.conf")

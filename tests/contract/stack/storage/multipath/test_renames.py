@@ -12,8 +12,8 @@ from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.storage import system_health
 from kvmha.storage.multipath import system as multipath
-from tests.contract import mounts
-from tests.contract.cluster_of_one import running
+from tests.support.real import mounts
+from tests.support.real.cluster_of_one import running
 
 WWID, OTHER = "3600a0980000000000000000000000001", "3600a0980000000000000000000000002"
 NAMED = f"multipaths {{\nmultipath {{\nwwid {WWID}\nalias old\n}}\n}}\n"

@@ -15,7 +15,7 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.pillar import load
 from kvmha.storage.ocfs2 import desired as build
 from kvmha.storage.ocfs2 import system as ocfs2
-from tests.contract import disks
+from tests.support.real import disks
 
 SIZE = 256 * disks.MIB
 pytestmark = pytest.mark.usefixtures("_programs")

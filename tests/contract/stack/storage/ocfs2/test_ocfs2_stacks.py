@@ -9,7 +9,7 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.storage.ocfs2 import system as ocfs2
-from tests.contract import disks
+from tests.support.real import disks
 
 
 @pytest.fixture

@@ -26,10 +26,10 @@ from kvmha.vms.domain import format as domain
 from kvmha.vms.system_processes import guests
 from kvmha.vms.tasks import system as tasks
 from lab import guest
-from tests import backup_site
-from tests.backup_site import run
-from tests.contract import disks
-from tests.contract.saved_vms import reseal
+from tests.support import backup_site
+from tests.support.backup_site import run
+from tests.support.real import disks
+from tests.support.real.saved_vms import reseal
 
 DISK = {"file": "a.qcow2", "format": "qcow2", "size": "256GiB", "bus": "ide"}
 VM = {"name": f"proved{os.getpid()}", "memory": "32MiB", "heartbeat": "serial", "disks": [DISK]}

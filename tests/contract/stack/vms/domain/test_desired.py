@@ -20,14 +20,15 @@ from kvmha.vms.domain import system_live
 from kvmha.vms.firmware.desired_xml import in_folder
 from kvmha.vms.format_image import Image
 from lab import guest
-from tests.contract.test_libvirt import lab_spec, private_libvirtd, virsh
+from tests.conftest import ROOT
+from tests.contract.stack.vms.libvirt.test_client import lab_spec, private_libvirtd, virsh
 
 __all__ = ["lab_spec", "private_libvirtd"]
 pytestmark = [
     pytest.mark.tries("libvirt", "libvirt 9", on=["Debian 12"]),
     pytest.mark.tries("libvirt", "libvirt 11", on=["Debian 13"]),
 ]
-CASES = Path(__file__).parents[1] / "cases" / "domain_export"
+CASES = ROOT / "tests" / "cases" / "domain_export"
 # Those that libvirt with a QEMU for x86_64, without KVM, cannot define, and why.
 UNDEFINABLE = {
     "aarch64_virt": "No emulator found for arch 'aarch64'",

@@ -26,9 +26,13 @@ from kvmha.vms.domain import generation, system_offers
 from kvmha.vms.domain import system as vm_files
 from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
 from lab import linux_guest
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_libvirt import SCHEMA
-from tests.contract.test_libvirt_states import lab_pillar, loaded_states, no_log_kept_for_later
+from tests.contract.stack.vms.libvirt.test_client import SCHEMA
+from tests.contract.stack.vms.libvirt.test_states import (
+    lab_pillar,
+    loaded_states,
+    no_log_kept_for_later,
+)
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 __all__ = ["lab_pillar", "loaded_states", "no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(900)

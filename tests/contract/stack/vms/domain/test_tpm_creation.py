@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvmha.core.runner import Runner
 from kvmha.vms.domain import system_offers
 from kvmha.vms.libvirt.system_migration_default import on_this_host
-from tests.contract.test_hardware_libvirt import private_libvirt, site_with_a_mount
+from tests.contract.stack.vms.domain.test_hardware import private_libvirt, site_with_a_mount
 
 __all__ = ["private_libvirt", "site_with_a_mount"]
 

@@ -23,7 +23,7 @@ from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.guard import system_sandbox as sandbox
 from kvmha.vms.install.system import _first_mib
 from kvmha.vms.snapshots import system_layers as layers
-from tests.backup_site import run
+from tests.support.backup_site import run
 
 IN_OPEN, NOBODY = 0x20, 65534
 CONTENT = b"marker, " * (MIB // 8)

@@ -24,8 +24,8 @@ from kvmha.vms.schema_disks import Disk, Install
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import INSTALLATION
 from lab import linux_guest
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.test_libvirt import lab_spec, virsh
+from tests.contract.stack.vms.libvirt.test_client import lab_spec, virsh
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 __all__ = ["lab_spec"]
 

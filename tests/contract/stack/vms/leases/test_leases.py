@@ -28,8 +28,8 @@ from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt import desired
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.system_lock import vm_lock
-from tests.contract.libvirtd import QEMU_CONF, _unreachable, private
-from tests.contract.test_disk_leases import VIRTLOCKD, domain
+from tests.contract.stack.vms.leases.test_virtlockd import VIRTLOCKD, domain
+from tests.support.real.libvirtd import QEMU_CONF, _unreachable, private
 
 DAEMONS = f"""
 mkdir "$1/run" && mount --bind "$1/run" /run/libvirt

@@ -13,7 +13,7 @@ from kvmha.pillar import load
 from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt.system_blocks import Blocks
-from tests.contract.libvirtd import QEMU_CONF, private
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 # virtlockd ends with libvirtd, which replaces this shell.
 VIRTLOCKD = """

@@ -21,10 +21,11 @@ from kvmha.vms.libvirt import desired as libvirt_host
 from kvmha.vms.libvirt.format_conf import parse
 from kvmha.vms.libvirt.system_client import Libvirt
 from lab import guest
-from tests.contract.libvirtd import QEMU_CONF, private
+from tests.conftest import ROOT
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 SCHEMA = "/usr/share/libvirt/schemas/domain.rng"
-CASES = Path(__file__).parents[1] / "cases" / "domain"
+CASES = ROOT / "tests" / "cases" / "domain"
 
 
 @pytest.fixture(name="spec")

@@ -8,7 +8,6 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 from lxml import etree
@@ -22,7 +21,8 @@ from kvmha.pillar import load
 from kvmha.vms.domain import system_live
 from kvmha.vms.domain.format import NAMESPACE
 from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt, Standing
-from tests.contract.libvirtd import QEMU_CONF, private
+from tests.conftest import ROOT
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 TEST = "test:///default"
 WAYS = pytest.mark.parametrize("way", [BINDING, VIRSH])
@@ -116,7 +116,7 @@ def test_virsh_is_taken_where_it_cannot():
         "from kvmha.vms.libvirt.system_client import Libvirt; from kvmha.core.runner import Runner;"
         f"it = Libvirt(Runner(), {TEST!r}); print(it.backend, *it.domains())"
     )
-    library = str(Path(__file__).parents[2] / "_utils")
+    library = str(ROOT / "_utils")
     environment = {**os.environ, "PYTHONPATH": library}
     argv = [sys.executable, "-c", code]
     done = subprocess.run(argv, capture_output=True, text=True, check=True, env=environment)

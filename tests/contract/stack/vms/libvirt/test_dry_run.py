@@ -36,11 +36,11 @@ from kvmha.vms.libvirt import system_binding
 from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt
 from kvmha.vms.libvirt.system_dry_run import refusal, refusals
 from kvmha.vms.snapshots.system_machine import Machine
-from tests.contract import saved_vms
-from tests.contract.libvirtd import QEMU_CONF, private
-from tests.contract.saved_vms import MINION
-from tests.contract.test_domain_libvirt import CASES, definable
-from tests.observed import observed
+from tests.contract.stack.vms.domain.test_desired import CASES, definable
+from tests.support.observed import observed
+from tests.support.real import saved_vms
+from tests.support.real.libvirtd import QEMU_CONF, private
+from tests.support.real.saved_vms import MINION
 
 DOMAIN = """<domain type='qemu'><name>probe</name><memory unit='MiB'>32</memory>{top}
 <os><type machine='{machine}'>hvm</type><boot dev='hd'/></os>

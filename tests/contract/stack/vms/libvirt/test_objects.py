@@ -17,12 +17,12 @@ from kvmha.vms.libvirt import desired_objects as build
 from kvmha.vms.libvirt import format_objects as libvirt_xml
 from kvmha.vms.libvirt import system_objects as tool
 from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt, Standing
-from tests.contract import disks
-from tests.contract.test_libvirt_ways import DOMAIN, TEST, uri
+from tests.conftest import ROOT
+from tests.contract.stack.vms.libvirt.test_client_ways import DOMAIN, TEST, uri
+from tests.support.real import disks
 
 __all__ = ["uri"]  # a fixture
 
-ROOT = Path(__file__).parents[2]
 GRAINS = {"os_family": "Debian", "os": "Debian", "osmajorrelease": 12, "kernel": "Linux"}
 HOOKED = "<devices><interface type='network'><source network='lan'/></interface></devices>"
 NETWORKS = [

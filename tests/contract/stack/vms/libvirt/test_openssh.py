@@ -17,7 +17,7 @@ from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.vms.libvirt import desired_migration as migration_access
 from kvmha.vms.libvirt import system_openssh as openssh
-from tests.contract import disks, libvirtd
+from tests.support.real import disks, libvirtd
 
 OTHER = "192.168.56.102"
 _HOSTS = f"""

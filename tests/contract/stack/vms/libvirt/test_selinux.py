@@ -17,7 +17,7 @@ from kvmha.pillar import load
 from kvmha.storage import system_answers
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt import system_selinux as selinux
-from tests.contract.test_libvirt_states import (
+from tests.contract.stack.vms.libvirt.test_states import (
     loaded_states,
     mounted_filesystem,
     no_log_kept_for_later,

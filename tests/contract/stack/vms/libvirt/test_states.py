@@ -17,8 +17,8 @@ from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.libvirt import desired as libvirt_host
 from lab import guest
+from tests.conftest import ROOT
 
-ROOT = Path(__file__).parents[2]
 OWNER = "ha-host1"
 GRAINS = {
     "os_family": "Debian",

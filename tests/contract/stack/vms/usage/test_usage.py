@@ -19,7 +19,7 @@ from kvmha.vms.libvirt.system_binding import Binding
 from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.usage import system as usage
-from tests.contract.libvirtd import QEMU_CONF, private
+from tests.support.real.libvirtd import QEMU_CONF, private
 
 MIB = 1024**2
 DOMAIN = """<domain type='qemu'><name>web1</name><memory unit='MiB'>32</memory>

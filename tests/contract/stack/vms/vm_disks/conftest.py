@@ -12,7 +12,7 @@ import salt.loader
 from kvmha.host import system as host
 from lab import guest
 from tests.conftest import ROOT
-from tests.contract import disks
+from tests.support.real import disks
 
 MIB = 1024**2
 GRAINS = {"os_family": "Debian", "os": "Debian", "osmajorrelease": 12, "osrelease": "12"}

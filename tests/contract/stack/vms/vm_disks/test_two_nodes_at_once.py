@@ -11,7 +11,7 @@ import pytest
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_lock
 from tests.conftest import ROOT
-from tests.contract import disks
+from tests.support.real import disks
 
 # A node that has the VM's filesystem mounted too, and is making the VM until its input ends.
 OTHER = """

@@ -19,8 +19,8 @@ from kvmha.pillar import load
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import desired_disks as domain_disks
-from tests.contract import disks
-from tests.contract.vm_disks.conftest import IMAGE, MIB, USER_DATA
+from tests.contract.stack.vms.vm_disks.conftest import IMAGE, MIB, USER_DATA
+from tests.support.real import disks
 
 
 def test_a_device_is_filled_once_and_then_left_alone(defined, pillar, device, folder):

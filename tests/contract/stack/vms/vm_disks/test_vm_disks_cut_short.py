@@ -17,8 +17,8 @@ from kvmha.disks import system_blockdev as blockdev
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from tests.conftest import ROOT
-from tests.contract import disks
-from tests.contract.vm_disks.conftest import MIB
+from tests.contract.stack.vms.vm_disks.conftest import MIB
+from tests.support.real import disks
 
 
 def test_a_record_of_a_begun_disk_is_no_consent_for_another_disk(defined, pillar, device, folder):

@@ -15,8 +15,8 @@ from kvmha.observing.views.page import wording
 from kvmha.observing.views.page.html import of_cluster
 from kvmha.observing.views.page.overview import Overview
 from kvmha.vm_backup.format_records import Attempt, Attempts, History
-from tests.observed import changed as with_facts
-from tests.unit.health.test_status import CASES, SPEC, found_in
+from tests.support.observed import changed as with_facts
+from tests.unit.observing.problems.test_status import CASES, SPEC, found_in
 
 GIB = 1024**3
 SPACE = {"/srv/vmstore": Space(120 * GIB, 380 * GIB), "vg-vms": Space(95 * GIB, 5 * GIB)}

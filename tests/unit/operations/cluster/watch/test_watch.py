@@ -16,7 +16,7 @@ from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.views.watch import changes, frame, watch
 from kvmha.pacemaker.transitions import Transition
 from kvmha.storage.format_health import Unreachable
-from tests.observed import changed, observed
+from tests.support.observed import changed, observed
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
 VIPS = {"vip-ap": "192.168.56.200"}

@@ -8,12 +8,12 @@ import sys
 import pytest
 
 from tests.conftest import ROOT
-from tests.terminal import Terminal
+from tests.support.terminal import Terminal
 
 PROGRAM = """
 from kvmha.observing.views.watch import watch
 from kvmha.core.wait import pause
-from tests.unit.watch.test_watch import VIPS, cut, whole
+from tests.unit.operations.cluster.watch.test_watch import VIPS, cut, whole
 from tests.conftest import ROOT
 looks = iter([whole(), *(cut(5.0 + n) for n in range(10_000))])
 watch.follow(lambda: next(looks), title="alpha", vips=VIPS, serial=["web1"], interval=0.1,

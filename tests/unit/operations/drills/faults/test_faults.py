@@ -24,8 +24,8 @@ from kvmha.drills.faults.format_packet_filter import Peer
 from kvmha.drills.faults.healing import Piece
 from kvmha.drills.faults.system import KINDS
 from kvmha.pillar import load
-from tests.check_all import check_all
 from tests.conftest import ROOT
+from tests.support.check_all import check_all
 
 CASES = ROOT / "tests/cases/faults"
 ALL = sorted(CASES.iterdir())

@@ -1,4 +1,4 @@
-"""Reports of drills: words, JUnit XML and the page. Records: tests/drill_records.py."""
+"""Reports of drills: words, JUnit XML and the page. Records: tests/support/drill_records.py."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
 from tests.conftest import ROOT
-from tests.drill_records import H1, H2, H3, RECORDS, THREE, look
-from tests.observed import changed as with_facts
+from tests.support.drill_records import H1, H2, H3, RECORDS, THREE, look
+from tests.support.observed import changed as with_facts
 
 CASES = ROOT / "tests/cases/report"
-GRAMMAR = etree.RelaxNG(etree.parse(ROOT / "tests" / "junit.rng"))
+GRAMMAR = etree.RelaxNG(etree.parse(ROOT / "tests" / "support" / "junit.rng"))
 every = pytest.mark.parametrize("name", RECORDS)
 HOSTILE = "<script>alert(1)</script>\"'&]]> \x07\n--{{ 7*7 }}"
 
@@ -55,7 +55,8 @@ def test_a_record_comes_back_from_its_file(name, tmp_path):
 
 def test_the_same_record_gives_the_same_bytes_in_another_process():
     code = (
-        "import hashlib; from tests.drill_records import RECORDS; from kvmha.drills import report\n"
+        "import hashlib; from tests.support.drill_records import RECORDS\n"
+        "from kvmha.drills import report\n"
         "print(hashlib.sha256(''.join(report.html(r()) for r in RECORDS.values()).encode())"
         ".hexdigest())"
     )

@@ -11,7 +11,7 @@ from kvmha.fencing import desired_sbd as sbd
 from kvmha.operations.rolling_restart import system_master as restart
 from kvmha.pacemaker.cib.watchdog_wait import NAME
 from kvmha.pillar import load
-from tests.unit.master.standin_minions import StandinMinions
+from tests.support.standin_minions import StandinMinions
 
 
 class Nodes(StandinMinions):

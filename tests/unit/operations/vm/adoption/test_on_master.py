@@ -14,7 +14,7 @@ from kvmha.core.plan import Plan
 from kvmha.migration.offers import HostCpu
 from kvmha.salt_adapter.system_salt_world import SaltWorld
 from tests.conftest import ROOT
-from tests.unit.master.standin_minions import StandinMinions
+from tests.support.standin_minions import StandinMinions
 
 CASE = ROOT / "tests/cases/adopt/running_goes_on_live"
 HOST = "ha-host1"

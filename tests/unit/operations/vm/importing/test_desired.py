@@ -14,8 +14,8 @@ from kvmha.operations.vm_import.desired import Abilities, Drivers, Survey
 from kvmha.operations.vm_import.machine import Card, Machine, SourceDisk
 from kvmha.pillar import load
 from kvmha.vms.domain.desired import complete
-from tests.check_all import check_all
-from tests.contract.exported_vms import (
+from tests.support.check_all import check_all
+from tests.support.real.exported_vms import (
     BOOTS_DATA,
     CASES,
     GENID,

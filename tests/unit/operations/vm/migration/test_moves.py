@@ -15,7 +15,7 @@ from kvmha.pillar import load
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import needs as domain_needs
 from tests.conftest import ROOT
-from tests.offers import offer_of
+from tests.support.offers import offer_of
 
 CASES = sorted((ROOT / "tests/cases/migration").iterdir())
 NODES = ("ha-host1", "ha-host2", "ha-host3")

@@ -14,8 +14,8 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load_part
-from tests import round_trip
 from tests.conftest import ROOT
+from tests.support import round_trip
 
 CASES = ROOT / "tests/cases"
 WORDS = sorted((CASES / "cib_words").iterdir())

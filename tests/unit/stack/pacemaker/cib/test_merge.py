@@ -19,8 +19,8 @@ from kvmha.pacemaker.cib import ids as cib_ids
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pacemaker.schema import Cib
 from kvmha.pillar import load_part
-from tests import round_trip
-from tests.strategies import cib_words, texts
+from tests.support import round_trip
+from tests.support.strategies import cib_words, texts
 
 LONG = os.environ.get("KVMHA_FUZZ") == "long"
 examples = settings(

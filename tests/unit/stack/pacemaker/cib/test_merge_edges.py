@@ -7,7 +7,7 @@ import pytest
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
-from tests import round_trip
+from tests.support import round_trip
 
 WEB = {"id": "web", "agent": "ocf:heartbeat:apache"}
 ON_SSD = {"score": 0, "conditions": [{"attribute": "disk", "operation": "eq", "value": "ssd"}]}

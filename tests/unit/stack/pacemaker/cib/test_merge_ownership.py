@@ -13,10 +13,10 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.pillar import load
 from kvmha.resources import desired as build
-from tests import round_trip, taken_out
 from tests.conftest import ROOT
-from tests.strategies import cib_words
-from tests.unit.pacemaker.test_cib_properties import examples, made
+from tests.support import round_trip, taken_out
+from tests.support.strategies import cib_words
+from tests.unit.stack.pacemaker.cib.test_merge import examples, made
 
 
 def reduced(pillar, data):

@@ -7,7 +7,7 @@ from lxml import etree
 
 from kvmha.core.typed_values import INFINITY, score_text
 from kvmha.pacemaker.cib.read import Pair, Reading, holds, number
-from tests.check_all import check_all
+from tests.support.check_all import check_all
 
 CIB = """\
 <cib have-quorum="1">

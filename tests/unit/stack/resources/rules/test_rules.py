@@ -16,9 +16,9 @@ from kvmha.core.errors import InvalidInput
 from kvmha.pillar import load, load_part
 from kvmha.resources import desired as cib_build
 from kvmha.resources.rules.objects import Objects, score
-from tests.check_all import check_all
 from tests.conftest import ROOT
-from tests.junk import spoil
+from tests.support.check_all import check_all
+from tests.support.junk import spoil
 
 CASES = ROOT / "tests/cases/spec"
 

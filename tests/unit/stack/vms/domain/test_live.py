@@ -9,7 +9,7 @@ from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import system_vlans as vlans
 from kvmha.vms.domain.live import live, record
-from tests.unit.vms.test_device_identity import DISKS, deploy_function
+from tests.unit.stack.vms.domain.test_identity import DISKS, deploy_function
 
 __all__ = ["deploy_function"]
 

@@ -11,7 +11,7 @@ from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
 from kvmha.vms.firmware.desired_xml import in_folder
-from tests.domain_leaves import CASES, exported, with_one_value_less, with_vm
+from tests.support.domain_leaves import CASES, exported, with_one_value_less, with_vm
 
 NAMES = tuple(sorted(folder.name for folder in CASES.iterdir()))
 CARD = {"type": "bridge", "mac": "52:54:00:56:00:01", "source": {"bridge": "br0"}}

@@ -9,7 +9,7 @@ from lxml import etree
 
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge
-from tests.unit.vms.test_device_identity import CARDS, DISKS, deploy_function
+from tests.unit.stack.vms.domain.test_identity import CARDS, DISKS, deploy_function
 
 __all__ = ["deploy_function"]
 
