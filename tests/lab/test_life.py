@@ -10,11 +10,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from traces import Traces, eventually
 
 from lab import control
 from lab.api import Lab
 from lab.model import CHECKOUT, STATE_ROOT, Paths
+from tests.lab.traces import Traces, eventually
 
 pytestmark = pytest.mark.lab
 

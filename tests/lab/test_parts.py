@@ -7,7 +7,6 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from traces import eventually
 
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
@@ -16,6 +15,7 @@ from lab import cache, chroot, images, needs, recipe, sources, suse
 from lab.api import Lab
 from lab.errors import LabError
 from lab.progress import Builds, shown
+from tests.lab.traces import eventually
 from tests.pieces import pillars
 
 # What a system needs to be entered.

@@ -6,11 +6,11 @@ import time
 from pathlib import Path
 
 import pytest
-from traces import eventually
 
 from lab.api import Lab
 from lab.clock import Clock
 from lab.errors import CommandError, LabError
+from tests.lab.traces import eventually
 
 pytestmark = pytest.mark.lab
 
