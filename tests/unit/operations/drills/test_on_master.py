@@ -1,0 +1,167 @@
+"""The master's side of drills, on nodes of the simulation."""
+
+from __future__ import annotations
+
+import json
+from contextlib import nullcontext
+from itertools import pairwise
+from types import SimpleNamespace
+
+import pytest
+from salt.exceptions import CommandExecutionError
+
+from kvmha.core.serialize import from_dict
+from kvmha.drills import preflight
+from kvmha.drills import system as orders
+from kvmha.drills import system_master as drill_runs
+from kvmha.drills.record import Record
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.salt_adapter.waiting import WORKING
+from tests.unit.operations.drills.simulation import Cluster
+
+NAMES = ("ha-host1", "ha-host2", "ha-host3")
+
+
+class Nodes:
+    """Minions that do to the simulation what theirs do to a node."""
+
+    def __init__(self):
+        self.cluster = Cluster(NAMES, {"web1": "ha-host1"})
+        self.asked = []
+        self.replies = {}  # (function, node) -> the reply that takes the place of the usual one
+        self.lag = {}  # node -> the seconds until it answers
+
+    def start(self, minions, _function, request, _progress):
+        verb, began = request["name"].rpartition(".")[2], self.cluster.clock()
+        self.asked.append(verb)
+        if verb == "observe":
+            results = {it.name: it.to_dict() for it in self.cluster.observe().nodes if it.answered}
+        else:
+            there = [name for name in minions if self.cluster.hosts[name].up]
+            results = {name: self._do(name, verb, request["arguments"]) for name in there}
+
+        def poll():
+            self.cluster.pause(0.25)
+            return {
+                name: self.replies.get((verb, name), {"ret": {"result": result}})
+                for name, result in results.items()
+                if self.cluster.clock() - began >= self.lag.get(name, 0)
+            }
+
+        return nullcontext(SimpleNamespace(minions=minions, poll=poll, inquire=lambda _: None))
+
+    def _do(self, name, verb, asked):
+        if verb == "inject":
+            self.cluster.inject(name, asked["fault"], asked["arguments"])
+        elif verb == "heal":
+            self.cluster.heal()
+        elif verb == "in_force":
+            return ["cut" for cut in self.cluster.cuts if cut[0] == name]
+        elif verb == "stop_all":
+            self.cluster.stop_all(1.0)
+        elif verb == "disable_fencing":
+            self.cluster.fencing_off(1.0)
+        elif verb == "enable_fencing":
+            self.cluster.resume()
+        else:
+            assert verb in ("arm", "arm_healing", "disarm", "check_fault"), verb
+        return None
+
+
+@pytest.fixture(name="nodes")
+def some_nodes():
+    return Nodes()
+
+
+@pytest.fixture(name="run")
+def runner(nodes, make_master, example, monkeypatch):
+    """Return a function that runs a drill as the runner does, by the simulation's clock."""
+    pillar = {"kvmha": example("lab")}
+    master = make_master(nodes, pillar)
+    clock, pause = nodes.cluster.clock, nodes.cluster.pause
+    for name, method in {
+        "start": nodes.start,
+        "clock": clock,
+        "now": clock,
+        "pause": pause,
+    }.items():
+        monkeypatch.setattr(type(master.world), name, method)
+    monkeypatch.setattr(drill_runs, "validate", lambda _master, _spec: [])
+    # The simulation has no corosync.conf and no disks of SBD's to judge.
+    monkeypatch.setattr(preflight, "hazards", lambda _spec, _seen: [])
+
+    def call(name, **asked):
+        return master.call(drill_runs.run, name=name, spec=pillar["kvmha"], **asked)
+
+    return call
+
+
+@pytest.mark.parametrize("options", [{"test": True}, {}, {"confirm": "beta"}])
+def test_nothing_is_touched_without_the_clusters_name(options, run, nodes):
+    result = run("isolate", **options)
+    assert "record" not in result
+    assert bool(result["problems"]) == ("test" not in options)
+    assert result["plan"][0].startswith("isolate on alpha")
+    assert set(nodes.asked) == {"observe"}
+
+
+def test_a_busy_member_is_awaited_only_before_the_first_fault(run, nodes):
+    """Later a silent member is what a fault makes, and waiting would blur the times."""
+    nodes.lag = {"ha-host2": 20}
+    assert run("isolate", test=True)["problems"] == []
+    nodes.lag = {}
+    times = [it["time"] for it in run("isolate", confirm="alpha")["record"]["watched"]]
+    assert 5 < max(later - sooner for sooner, later in pairwise(times)) < 12
+
+
+def test_allow_limits_a_drill_and_does_not_confirm_it(run, nodes):
+    with pytest.raises(CommandExecutionError, match="allow=cluster_stop"):
+        run("partition3", confirm="alpha", fencing="off", allow="resource_restart")
+    assert "confirm=alpha" in run("isolate", allow="resource_restart")["problems"][0]
+    assert set(nodes.asked) == {"observe"}
+
+
+def test_drill_leaves_its_record_in_a_file(run):
+    result = run("isolate", confirm="alpha")
+    record = from_dict(Record, result["record"])
+    assert (record.verdict, record.healed, result["problems"]) == ("passed", True, [])
+    assert record.settings["fencing"] == "on" and record.versions["kvmha"]
+    with open(result["path"], encoding="utf-8") as file:  # noqa: PTH123 - what the runner names
+        assert from_dict(Record, json.load(file)) == record
+    assert isinstance(record.steps[0].snapshot, Snapshot)
+
+
+def test_drill_without_fencing_over_salt(run, nodes):
+    result = run("partition3", confirm="alpha", fencing=False)  # YAML's off
+    assert result["record"]["verdict"] == "passed"
+    order = [name for name in nodes.asked if hasattr(orders, name)]
+    assert order[:4] == [
+        "arm",
+        "stop_all",
+        "arm",
+        "disable_fencing",
+    ]
+    assert order[-2:] == ["enable_fencing", "disarm"]
+    assert nodes.asked.index("arm_healing") < nodes.asked.index("inject")
+
+
+def test_node_that_cannot_let_its_disks_hang_refuses_the_drill(run, nodes):
+    error = {"ret": "ERROR: sdb is not a device-mapper map", "retcode": 1}
+    nodes.replies["check_fault", "ha-host3"] = error
+    result = run("lose_array", confirm="alpha")
+    assert "record" not in result
+    (problem,) = result["problems"]
+    assert "ha-host3" in problem and "sdb is not a device-mapper map" in problem
+
+
+def test_array_is_healed_in_time_when_a_node_keeps_the_others_waiting(run, nodes):
+    nodes.replies["inject", "ha-host1"] = WORKING
+    result = run("lose_array", confirm="alpha")
+    assert "did not reach all nodes within 15 s" in result["problems"][0]
+    assert result["record"]["healed"]
+    assert result["record"]["seconds"] < 30
+
+
+def test_unknown_drill_is_told_with_those_there_are(run):
+    with pytest.raises(CommandExecutionError, match="available drills: partition3"):
+        run("nothing", confirm="alpha")
