@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.calls.system_node_calls import Minion, NodeContext
+from kvmha.compat import layout as compat_layout
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
@@ -82,7 +83,7 @@ def layout(spec: dict[str, Any] | None = None, sls: str = "") -> dict[str, Any]:
         cluster = _cluster_of_node(spec)
     except KvmhaError:
         cluster = None
-    return node_layout(cluster, sls, __opts__, __pillar__)
+    return compat_layout.of_node(cluster) | node_layout(cluster, sls, __opts__, __pillar__)
 
 
 @user_errors

@@ -8,6 +8,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.host import platforms
 from kvmha.monitoring import system as monitoring
+from kvmha.monitoring import system_timer
 from kvmha.monitoring.desired import Here
 from kvmha.pillar import load
 from kvmha.pillar.document import own_document
@@ -32,7 +33,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_metrics.plan
     """
-    return monitoring.plan(Runner(), _here(spec)).to_dict()
+    return system_timer.plan(Runner(), _here(spec)).to_dict()
 
 
 @user_errors
@@ -49,8 +50,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
         salt '*' kvmha_metrics.apply
     """
     runner, node = Runner(), _here(spec)
-    plan = monitoring.plan(runner, node)
-    return plan.carry_out(expect, lambda: monitoring.apply(runner, node, plan)).to_dict()
+    plan = system_timer.plan(runner, node)
+    return plan.carry_out(expect, lambda: system_timer.apply(runner, node, plan)).to_dict()
 
 
 @user_errors

@@ -12,7 +12,7 @@ from kvmha.pillar import load
 from kvmha.pillar.document import own_document
 from kvmha.salt_adapter.loading import virtual
 from kvmha.salt_adapter.modules import user_errors
-from kvmha.vm_backup import system_timer as timer
+from kvmha.vm_backup import system_install
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -29,7 +29,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_vm_backups.plan
     """
-    return timer.plan(*_here(spec)).to_dict()
+    return system_install.plan(*_here(spec)).to_dict()
 
 
 @user_errors
@@ -46,8 +46,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
         salt '*' kvmha_vm_backups.apply
     """
     here, document = _here(spec)
-    plan = timer.plan(here, document)
-    return plan.carry_out(expect, lambda: timer.apply(here, document, plan)).to_dict()
+    plan = system_install.plan(here, document)
+    return plan.carry_out(expect, lambda: system_install.apply(here, document, plan)).to_dict()
 
 
 def _here(spec: dict[str, Any] | None) -> tuple[NodeContext, Mapping[str, Any]]:

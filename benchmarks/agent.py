@@ -21,9 +21,9 @@ from kvmha.core.values import MIB
 from kvmha.pillar import load
 from kvmha.resources.agents.system import FOLDER
 from kvmha.resources.vms import primitive
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import desired_monitor
-from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.domain.desired import Observed, desired_xml
 from kvmha.vms.schema import Vm
 from lab.guest import boot_sector
 from tests.support.real import cluster_of_one

@@ -19,10 +19,11 @@ from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.pillar import load
+from kvmha.spec.cluster import xml_path
 from kvmha.vm_backup.restore.system_node import preview, restore
 from kvmha.vm_backup.restore.system_survey import Request
 from kvmha.vm_backup.take.system import back_up
-from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.domain.desired import Observed, desired_xml
 
 JOBS = BACKUP, RESTORE = "backup", "restore"
 OURS, PEER = "kvmha", "qemu-img convert"

@@ -69,7 +69,8 @@ def deploy(data: dict[str, Any], cib_file: Path) -> None:
     from kvmha.pacemaker.cib.merge import edit  # noqa: PLC0415
     from kvmha.pillar import load  # noqa: PLC0415
     from kvmha.resources.desired import build  # noqa: PLC0415
-    from kvmha.vms.domain.desired import Observed, desired_xml, xml_path  # noqa: PLC0415
+    from kvmha.spec.cluster import xml_path  # noqa: PLC0415
+    from kvmha.vms.domain.desired import Observed, desired_xml  # noqa: PLC0415
 
     cluster = load(data)
     for vm in cluster.vms:

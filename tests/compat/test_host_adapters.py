@@ -13,7 +13,8 @@ from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.operations.node_removal.system_node import Departure
 from kvmha.operations.patch.system_node import Updated
-from kvmha.vms.adopt.desired import Observed, PathFacts, Reach
+from kvmha.vms.adopt.desired import Observed, Reach
+from kvmha.vms.domain.pillar_entry import PathFacts
 from scripts.salt_functions import modules
 from tests.compat.test_adapters import Functions, node, programs  # noqa: F401 - fixtures
 from tests.conftest import ROOT

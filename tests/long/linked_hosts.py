@@ -17,7 +17,8 @@ import pytest
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs.run_record import Move, Run
+from kvmha.deployment.decisions import Move
+from kvmha.jobs.run_record import Run
 from kvmha.migration import system_master as system_migration
 from kvmha.migration.system_host import Host as Programs
 from kvmha.observing.facts.snapshot import Snapshot

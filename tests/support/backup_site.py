@@ -16,11 +16,12 @@ import yaml
 from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
+from kvmha.spec.cluster import xml_path
 from kvmha.vm_backup.format_records import History, Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take import system as system_backup
 from kvmha.vm_backup.take import system_running
-from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.domain.desired import Observed, desired_xml
 from tests.support.real.libvirtd import QEMU_CONF, private
 
 EXAMPLE = Path(__file__).parents[2] / "pillar/examples/three_node.sls"

@@ -18,7 +18,8 @@ from kvmha.migration.system_node import offer
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
-from kvmha.vms.adopt.desired import Case, Observed, PathFacts, Reach, list_parts
+from kvmha.vms.adopt.desired import Case, Observed, Reach
+from kvmha.vms.domain.pillar_entry import PathFacts, list_parts
 
 
 def require_filesystem(cluster: ClusterSpec, name: str) -> None:

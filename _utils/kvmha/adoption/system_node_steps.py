@@ -25,6 +25,7 @@ from kvmha.pillar import load, load_own
 from kvmha.pillar.document import files_beside, with_passwords
 from kvmha.resources import retries
 from kvmha.resources import system as resources
+from kvmha.spec.cluster import xml_path
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system as adopt_system
 from kvmha.vms.adopt.system_copy import Transfer
@@ -32,6 +33,7 @@ from kvmha.vms.adopt.system_originals import Originals
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.merge import asked_memory, marker, owned
+from kvmha.vms.domain.pillar_entry import with_vm
 from kvmha.vms.domain.system_guard import require_accepted
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_claims import refuse_taken
@@ -79,7 +81,7 @@ def write_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> str:
 def _checked_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> tuple[str, domain.Element]:
     cluster = load(with_passwords(_with_item(here, item), here.minion.pillar))
     vm_spec = domain_desired.find(cluster, vm)
-    path = domain_desired.xml_path(cluster, vm_spec)
+    path = xml_path(cluster, vm_spec)
     root = domain.parse(adopt_system.xml(here.runner, vm, inactive=True, secrets=True))
     new = adopt.adopted_xml(cluster, vm_spec, root)
     refuse_taken(cluster, vm_spec, new, None)
@@ -132,4 +134,4 @@ def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:
     """Return the document with ``item``, whose paths are checked: anybody may have sent it."""
     pillar = here.minion.pillar
     adopt.refuse_elsewhere(load_own(pillar), files_beside({"vms": [item]}, pillar))
-    return adopt.with_vm(here.minion.document, item)[0]
+    return with_vm(here.minion.document, item)[0]

@@ -21,11 +21,13 @@ from kvmha.storage import system_answers as answers
 from kvmha.storage.schema import Filesystem
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.adopt.copies import RECORD, in_use, switched
+from kvmha.vms.adopt.copies import in_use, switched
 from kvmha.vms.adopt.desired import Observed
 from kvmha.vms.adopt.system_copy import Transfer
 from kvmha.vms.adopt.system_originals import Originals
+from kvmha.vms.adopt.system_pending import RECORD
 from kvmha.vms.domain import format as domain
+from kvmha.vms.domain.pillar_entry import list_parts
 from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 from kvmha.vms.libvirt.system_client import Libvirt
@@ -118,7 +120,7 @@ class _View:
 
     def _home(self, vm: str, root: domain.Element) -> Filesystem:
         """Return the filesystem for the copies; an interrupted run has chosen it already."""
-        spec, paths = self._here.cluster, [part.path for part in adopt.list_parts(root)]
+        spec, paths = self._here.cluster, [part.path for part in list_parts(root)]
         every = spec.storage.filesystems
         choices = (
             *(it for it in self._mounted if Path(it.mount, vm, RECORD).exists()),

@@ -20,10 +20,11 @@ from kvmha.storage.schema import Filesystem, Storage
 from kvmha.vms.adopt import desired as adopt
 from kvmha.vms.adopt import obstacles
 from kvmha.vms.adopt.copies import switched
-from kvmha.vms.adopt.desired import Case, Observed, PathFacts, Reach
+from kvmha.vms.adopt.desired import Case, Observed, Reach
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.needs import Needs, needs
+from kvmha.vms.domain.pillar_entry import PathFacts, list_parts, with_vm
 
 
 @dataclass(frozen=True)
@@ -52,7 +53,7 @@ class Candidate:
     @property
     def needs(self) -> Needs:
         """Its needs, less those that ``reach`` covers and the folders that the adoption makes."""
-        whole, parts = needs(self.root), {part.path for part in adopt.list_parts(self.root)}
+        whole, parts = needs(self.root), {part.path for part in list_parts(self.root)}
         things = {**whole.things, "disks": (), "programs": ()}
         things["files"] = tuple(it for it in things["files"] if it not in parts)
         things["folders"] = tuple(
@@ -80,7 +81,7 @@ def judge(
     avoided = {node for vm in spec.vms if vm.name == it.name for node in vm.avoid}
     reach = {node: own for node, own in reach.items() if node not in avoided}
     item = _entry(document, spec, it, paths)
-    whole, is_known = adopt.with_vm(document, item)
+    whole, is_known = with_vm(document, item)
     reasons = list(obstacles.of_domain(it.name, it.observed, it.host, live=live))
     is_adopted = here.resource == "managed" and not here.persistent
     if not is_adopted:
@@ -115,7 +116,7 @@ def _entry(
 ) -> dict[str, Any]:
     item = adopt.entry(replace(spec, storage=_home(spec, it)), it.root, it.host, paths)
     with suppress(KvmhaError):  # the verdict reports an invalid entry
-        bigger = load(adopt.with_vm(document, item)[0])
+        bigger = load(with_vm(document, item)[0])
         vm = domain_desired.find(bigger, it.name)
         if adopt.differs_from_defaults(bigger, vm, it.root):
             return item | {"domain": {**item.get("domain", {}), "whole": True}}
@@ -124,7 +125,7 @@ def _entry(
 
 def _home(spec: ClusterSpec, it: Candidate) -> Storage:
     """Return the storage with the filesystem first on which the VM has files of its own."""
-    paths = [part.path for part in adopt.list_parts(it.root)]
+    paths = [part.path for part in list_parts(it.root)]
 
     def rank(filesystem: Filesystem) -> tuple[bool, ...]:
         folder = f"{filesystem.mount}/{it.name}/"

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from kvmha.core import printable, serialize
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, refuse_options
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
@@ -25,7 +25,6 @@ from kvmha.core.unknown import Unknown
 from kvmha.host.system_homes import housed
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document, secrets_of
-from kvmha.salt_adapter.modules import refuse_options
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.rule_helpers import known
 from kvmha.vms.schema import Vm
@@ -36,6 +35,14 @@ if typing.TYPE_CHECKING:
 F = TypeVar("F", bound=Callable[..., Any])
 SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
 _ENTRIES: dict[Callable[..., Any], str] = {}  # the function of kvmha_job that may call each
+AT_WORK = (
+    "state.",
+    "kvmha_adopt.",
+    "kvmha_job.act",
+    "kvmha_maintenance.",
+    "kvmha_cluster_wide.",
+    "kvmha_backup.restore",
+)
 
 
 @dataclass(frozen=True)
@@ -229,3 +236,13 @@ def _typed(hint: Any, value: Any) -> Any:
         if hint is Plan
         else serialize.load(hint, value)
     )
+
+
+def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
+    """Return the states and maintenance that run on this minion; ``salt`` is ``__salt__``.
+
+    They go on when the run on the master is killed.
+    """
+    names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
+    names -= {"kvmha_maintenance.activity"}
+    return sorted(name for name in names if name.startswith(AT_WORK))

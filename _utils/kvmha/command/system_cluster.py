@@ -9,10 +9,10 @@ from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.corosync import format_tools
+from kvmha.corosync.system import cancel_wait_for_all
 from kvmha.observing.problems import waiting
 from kvmha.operations.maintenance import system_services as services
 from kvmha.operations.maintenance import system_standby as standby
-from kvmha.operations.shutdown.system_node import cancel_wait_for_all
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff as poweroff
 from kvmha.pacemaker.format_crm_mon import ClusterState

@@ -15,7 +15,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
 from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.adopt.desired import PathFacts
+from kvmha.vms.domain.pillar_entry import PathFacts
 from kvmha.vms.libvirt.system_client import Libvirt
 
 log = logging.getLogger(__name__)

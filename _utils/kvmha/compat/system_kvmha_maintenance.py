@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from kvmha.calls.system_node_calls import at_work
 from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
 from kvmha.observing.facts.system_incidents import incidents
 from kvmha.operations.maintenance import system_node as maintenance
@@ -9,7 +10,6 @@ from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.patch import system_node as patch
 from kvmha.operations.shutdown import system_node as shutdown
 from kvmha.operations.vm_restart import system_node as vm_restart
-from kvmha.salt_adapter.modules import at_work
 
 
 def restart_vm_plan(

@@ -17,9 +17,8 @@ from kvmha.fencing import system_sbd as sbd
 from kvmha.host import system as host
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.storage.ocfs2 import desired_o2cb
-from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.desired_disks import RECORD
 
 _SECONDS = 30.0
@@ -46,7 +45,7 @@ class NodeConfig:
         mounts = host.mounts()
         for vm in (*self.spec.vms, *self.spec.former_vms):
             if (filesystem := self.spec.filesystem_of(vm)) and filesystem.mount in mounts:
-                paths[f"domain/{vm.name}"] = Path(domain.xml_path(self.spec, vm))
+                paths[f"domain/{vm.name}"] = Path(xml_path(self.spec, vm))
                 paths[f"disks.json/{vm.name}"] = Path(self.spec.folder_of(vm), RECORD)
         return paths
 

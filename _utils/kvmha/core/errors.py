@@ -6,8 +6,9 @@ import errno
 import posixpath
 import re
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from kvmha.core import printable
 
@@ -126,3 +127,16 @@ class StalePlan(KvmhaError):
 
 class TimedOut(KvmhaError):
     """A wait reached its deadline; the message says what was still missing."""
+
+
+def refuse_options(given: Mapping[str, Any]) -> None:
+    """Raise KvmhaError for a text that a program would take for an option of its own."""
+    for key, value in given.items():
+        if key.startswith("__") or key == "seconds":  # Salt's own; and a time, such as -90s
+            continue
+        for text in value if isinstance(value, list | tuple) else (value,):
+            if isinstance(text, str) and text.startswith("-"):
+                hint = "names begin with a letter or a number, paths with /"
+                raise KvmhaError(
+                    f"{text!r} begins with a hyphen, and could be read as an option", hint=hint
+                )

@@ -379,3 +379,8 @@ def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
         "members": list(votes.members),
         "links": corosync_tools.states(links.stdout) if links else {},
     }
+
+
+def cancel_wait_for_all(runner: Runner) -> None:
+    """Let corosync grant quorum, until it restarts. Pacemaker then fences the absent nodes."""
+    runner.run(["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"])

@@ -16,10 +16,10 @@ from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
+from kvmha.host.uplinks import WATCH
 from kvmha.pacemaker.cib.document import UPLINK
 from kvmha.pacemaker.cib.thresholds import THRESHOLD
 from kvmha.resources.retry import RETRY
-from kvmha.resources.uplink_watch import WATCH
 
 _MOST_NAMES = 6
 _RETRIES = "retries: VMs, mounts and volumes that fail to start are tried again"

@@ -11,6 +11,7 @@ from kvmha.core.plan import DEPLOY
 from kvmha.deployment import cluster_plan
 from kvmha.deployment import system_copies as copies
 from kvmha.deployment import system_installations as installations
+from kvmha.deployment.decisions import decisions
 from kvmha.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.deployment.survey import Survey
 from kvmha.host.desired_runtime import RESET
@@ -30,7 +31,7 @@ def left(master: Master) -> tuple[list[str], list[str]]:
     Validation becomes due if the cluster has problems by now.
     """
     pillar, cluster = master.cluster(None)
-    decided = master.run.deployment
+    decided = decisions(master.run)
     settled = decided.due.settled if decided.due else ()
     # A restart without permission is a note of its own step.
     listed = [it for it in steps(cluster) if it.function != RESTART and it.id not in settled]
@@ -63,8 +64,8 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
     A silent node is left to the validation.
     """
     errors = {it.place: it.message for it in seen.failures if seen.snapshot.node(it.place).answered}
-    leader, unreported = cluster_plan.chosen(seen.answers), master.run.deployment.unreported
-    for step, planner, plan in master.run.deployment.expected:
+    leader, unreported = cluster_plan.chosen(seen.answers), decisions(master.run).unreported
+    for step, planner, plan in decisions(master.run).expected:
         node = leader if step.is_once and leader else planner
         reason = errors.get(node)
         if node in seen.answers:
@@ -77,7 +78,7 @@ def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
 
 def _side_effects(master: Master, *, is_partial: bool) -> list[str]:
     """Return a note on the planned changes that no step has reported."""
-    named = printable.some(sorted(master.run.deployment.unreported), _MOST)
+    named = printable.some(sorted(decisions(master.run).unreported), _MOST)
     if named and is_partial:
         return [f"planned, but not confirmed: {named} (hint: salt-run kvmha.plan)"]
     return [f"planned, and in effect through other changes: {named}"] if named else []

@@ -12,6 +12,7 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Disruption, Plan
 from kvmha.deployment.cluster_plan import Line
+from kvmha.deployment.decisions import decisions
 from kvmha.deployment.system_installations import install
 from kvmha.host.system_homes import housed
 from kvmha.jobs import system_lock as lock
@@ -31,16 +32,16 @@ def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
     for line in lines:
         if running_disks.is_copy(line.change) or relocation_plan.is_relocation(line.change):
             hosts[line.change.at.name] = line.who[0]
-            master.run.deployment.unreported.discard(line.change.address)
+            decisions(master.run).unreported.discard(line.change.address)
         else:
             others.append(line)
-    master.run.deployment.copies = hosts
+    decisions(master.run).copies = hosts
     return others
 
 
 def as_state(master: Master) -> dict[str, Any]:
     """Run the task of one VM after the other; return the result of a state."""
-    decided = master.run.deployment
+    decided = decisions(master.run)
     tasks = [(copy, "disks: copying those of", *it) for it in decided.copies.items()]
     tasks += [(install, "vms: installing", *it) for it in decided.installations.items()]
     cause = "after a disk move" if decided.copies else "after an installation"

@@ -11,6 +11,7 @@ from kvmha.calls.system_node_calls import NodeContext, lasts
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Disruption, Plan
 from kvmha.deployment.cluster_plan import Line
+from kvmha.deployment.decisions import decisions
 from kvmha.deployment.system_desired_cib import of_one_vm
 from kvmha.jobs import system_vm_power as power
 from kvmha.observing.facts.failover_result import vm_to_prove
@@ -31,7 +32,7 @@ def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[V
     proven = vm_to_prove(cluster) if cluster.validate.failover else ""
 
     def comes_last(vm: Vm) -> bool:
-        runs_elsewhere = {*snapshot.hosts(vm.name)} - {master.run.deployment.leader}
+        runs_elsewhere = {*snapshot.hosts(vm.name)} - {decisions(master.run).leader}
         return bool(master.run.in_use or runs_elsewhere or not (vm.tier or vm.name == proven))
 
     return [
@@ -43,8 +44,8 @@ def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[V
 
 def set_aside(master: Master, lines: Iterable[Line], snapshot: Snapshot) -> list[Line]:
     """Keep the installations among ``lines`` for the last step; return the rest."""
-    decided, planned, others = master.run.deployment, _planned(master), []
-    vms = {address: vm for vm in decided.deferred for address in task_changes(vm)}
+    decided, planned, others = decisions(master.run), _planned(master), []
+    vms = {address: vm for vm in master.run.deferred for address in task_changes(vm)}
     for line in lines:
         if vm := vms.get(line.change.address):
             if line.change.address in planned:  # else another run has given it up meanwhile
@@ -57,7 +58,7 @@ def set_aside(master: Master, lines: Iterable[Line], snapshot: Snapshot) -> list
 
 
 def _planned(master: Master) -> set[str]:
-    return {it.address for _, _, plan in master.run.deployment.expected for it in plan.changes}
+    return {it.address for _, _, plan in decisions(master.run).expected for it in plan.changes}
 
 
 def _host(vm: Vm, snapshot: Snapshot) -> str:

@@ -6,7 +6,6 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.compat import layout
 from kvmha.core.runner import Runner
 from kvmha.deployment import sls
 from kvmha.host import system_services
@@ -23,7 +22,7 @@ def node_layout(
     """Return ``kvmha.layout`` for the SLS ``name``; ``spec`` is None if the pillar is invalid."""
     if spec is None:
         own = {"first": False, "held": False, "awaited": []}
-        return layout.of_node(None) | own | {"states": sls.of_invalid_pillar(name) if name else {}}
+        return own | {"states": sls.of_invalid_pillar(name) if name else {}}
     own_name, planned = spec.name_of_minion(opts["id"]), pillar.get(PLANNED, {})
     awaited = system_host.disks_awaited(spec) if opts.get("test") else []
     node = sls.Node(
@@ -34,7 +33,7 @@ def node_layout(
         due=planned.get("due"),
     )
     own = {"first": spec.nodes[0].name == own_name, "held": node.is_held, "awaited": awaited}
-    return layout.of_node(spec) | own | {"states": sls.of_node(spec, node, name) if name else {}}
+    return own | {"states": sls.of_node(spec, node, name) if name else {}}
 
 
 def highstate_leader(spec: ClusterSpec) -> str:

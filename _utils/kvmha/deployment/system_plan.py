@@ -21,6 +21,7 @@ from kvmha.deployment import system_installations as installations
 from kvmha.deployment import system_qdevice as qdevice
 from kvmha.deployment import system_reinstalled as reinstalled
 from kvmha.deployment.cluster_plan import CLUSTER, Part
+from kvmha.deployment.decisions import Deployment, decide_anew, decisions
 from kvmha.deployment.due import due, everything
 from kvmha.deployment.node_steps import DOMAIN, MEMORY
 from kvmha.deployment.restarts import node_of
@@ -33,7 +34,6 @@ from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs import system_lock as lock
 from kvmha.jobs import system_preflight as preflight
 from kvmha.jobs import system_silence as silence
-from kvmha.jobs.run_record import Deployment
 from kvmha.jobs.system_job import Job
 from kvmha.migration import system_joining as joining
 from kvmha.migration import system_master as migration
@@ -77,7 +77,7 @@ def plan(
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
     pillar, cluster = master.cluster(spec)
-    decided = master.run.deployment = Deployment()
+    decided = decide_anew(master.run, Deployment())
     master.run.out = ()
     seen, unwanted = reinstalled.recognise(
         master, cluster, preflight.observe(master, cluster, pillar)
@@ -131,11 +131,13 @@ def plan(
         if step.function != RESTART and (node == leader or not step.is_once)
         if answer.of(step).plan and answer.of(step).error is None
     ]
-    decided.deferred = installations.deferred(master, cluster, snapshot)
-    if leader and not (later or own.later or broken):
-        decided.due = due(cluster, parts, snapshot, leader, _recorded(planned))
-    else:
-        decided.due = everything(cluster, parts)
+    master.run.deferred = installations.deferred(master, cluster, snapshot)
+    decided.due = (
+        due(cluster, parts, snapshot, leader, _recorded(planned))
+        if leader and not (later or own.later or broken)
+        else everything(cluster, parts)
+    )
+    master.run.idle = decided.due.idle
     # The leader reads the VMs' locks again before it changes the CIB.
     jobs = {vm: work for tasks in snapshot.each(Tasks).values() for vm, work in tasks.jobs.items()}
     waiting = running_vms.waiting(snapshot, whole.whole.changes)
@@ -187,7 +189,7 @@ def plan(
 def _failing_restarts(job: Job, todo: Plan, parts: Mapping[str, Part]) -> list[Problem]:
     """Return the VMs that would not survive their restart. New XML is checked by its own plan."""
     vms = {vm for part in parts.values() for change in part.disruptions for vm in change.hits}
-    if job.master.run.deployment.cluster_wide.disruption is Disruption.CLUSTER_STOP:
+    if decisions(job.master.run).cluster_wide.disruption is Disruption.CLUSTER_STOP:
         vms |= job.snapshot.places.keys()
     if not vms:
         return []
@@ -242,7 +244,7 @@ def _after_cluster_wide(
     with suppress(Refused):  # reported by the step that switches the disks
         changes += fencing_change.for_stop(job.cluster, fencing_change.setups_in(planned), changes)
     todo, reasons = cluster_wide_master.with_impact(job, changes)
-    job.master.run.deployment.cluster_wide = todo
+    decisions(job.master.run).cluster_wide = todo
     obstacles = [Problem("", reason, code="STOP_REFUSED") for reason in reasons]
     errors = (
         Problem(node, answer.cluster_wide.error, code=cluster_plan.REFUSED)
@@ -256,7 +258,7 @@ def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str
     """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
     allowed = allowance(job.master.pillar)
     limit = allowed.limited_to(())
-    job.master.run.deployment = Deployment(cluster_wide=rest, limit=limit, growth=set())
+    decide_anew(job.master.run, Deployment(cluster_wide=rest, limit=limit, growth=set()))
     whole = cluster_plan.joined([Part({CLUSTER: rest})], allowed)
     later = ["all other changes; those that interrupt a VM need another run"]
     return preview.of_plan(whole, [], problems=problems, later=later, cluster=job.cluster)

@@ -19,10 +19,9 @@ from kvmha.host.system_homes import housed
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib.document import DesiredCib, parse
 from kvmha.resources import system as resources
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import system_lock as lock
 from kvmha.vms import system_names as names
-from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain.format import is_unfinished
 from kvmha.vms.schema import Vm
 from kvmha.vms.system_disks import awaits_installer
@@ -39,7 +38,7 @@ def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
     """
 
     def is_ready(vm: Vm) -> bool:
-        text = files.read(domain.xml_path(spec, vm))
+        text = files.read(xml_path(spec, vm))
         return not (text is None or is_unfinished(text) or lock.is_blocked(spec.folder_of(vm)))
 
     missing = [vm for vm in spec.vms if not is_ready(vm)]

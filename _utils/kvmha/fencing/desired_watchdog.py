@@ -78,3 +78,12 @@ def numbered(path: str) -> str:
 
 def _is_by_driver(sbd: Sbd) -> bool:
     return bool(sbd.watchdog_module and _NUMBERED.match(sbd.watchdog_device))
+
+
+def reset(name: str, driver: str) -> str:
+    """Return the warning for a host whose watchdog cannot stop; ``driver`` may be a device."""
+    option = f"{'DRIVER' if driver.startswith('/') else driver}.nowayout=0"
+    return (
+        f"{name} would be reset when SBD stops, because its watchdog ({driver}) is set to nowayout "
+        f"(hint: boot it with {option}: docs/how-to/fencing.md#turn-off-nowayout)"
+    )

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from kvmha.pacemaker import format_attrd as attrd
 
 _FAULT = re.compile(r",(down|member|tap)=([^,=]+)(?:=([^,]+))?")
+WATCH = "uplink-watch"
+CLONE = f"{WATCH}-clone"
 
 
 @dataclass(frozen=True, order=True)

@@ -73,7 +73,7 @@ def applied(master: Master, snapshot: Snapshot, *, is_partial: bool = False) -> 
         run.record = replace(run.record, excused=tuple(sorted(set(snapshot.excused) - well)))
         if run.is_kept:
             keep(master)
-    deferred = master.run.deployment.deferred
+    deferred = master.run.deferred
     later = [
         *(vm.resource for vm in deferred),
         *(f"vip-{vm.tier}" for vm in deferred if vm.tier),

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any, cast
 
 from kvmha import __version__
-from kvmha.calls.system_node_calls import Minion, NodeContext, looks
+from kvmha.calls.system_node_calls import Minion, NodeContext, at_work, looks
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once, one_look
@@ -37,15 +37,15 @@ from kvmha.observing.facts.system import observe
 from kvmha.pillar import load_own
 from kvmha.pillar.document import own_document, with_locking
 from kvmha.pillar.system_salt import renew
-from kvmha.salt_adapter.modules import at_work, is_refusal
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.salt_adapter.modules import is_refusal
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.storage import system_platform
 from kvmha.storage.growth import system_layers
 from kvmha.storage.multipath import system_paths
 from kvmha.vms import system_leftovers
 from kvmha.vms.adopt import system_pending
 from kvmha.vms.domain import system_offers, system_vlans
-from kvmha.vms.domain.desired import find, xml_path
+from kvmha.vms.domain.desired import find
 from kvmha.vms.domain.system import not_done
 
 _WRITTEN = ("/etc", "/etc/corosync", "/var/lib", "/var/lib/pacemaker", "/var/cache", "/tmp")

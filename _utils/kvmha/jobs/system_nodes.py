@@ -8,7 +8,7 @@ from enum import Enum, auto
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from kvmha.calls import system_node_calls as node_calls
-from kvmha.calls.system_node_calls import Minion, NodeContext
+from kvmha.calls.system_node_calls import AT_WORK, Minion, NodeContext
 from kvmha.core import files, printable, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
@@ -19,7 +19,6 @@ from kvmha.jobs import system_lock as lock
 from kvmha.jobs.system_history import receive
 from kvmha.salt_adapter import system_commands as commands
 from kvmha.salt_adapter import waiting
-from kvmha.salt_adapter.modules import AT_WORK
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.salt_adapter.waiting import Replies, Silent
 from kvmha.spec.cluster import ClusterSpec, Deadlines

@@ -8,6 +8,7 @@ from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.deployment import report
+from kvmha.deployment.decisions import decisions
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.observing.facts.leader import seen_by
@@ -31,7 +32,7 @@ def run_states(
     disruption beyond the plan.
     """
     digest, cluster = master.cluster(None)
-    decided = master.run.deployment
+    decided = decisions(master.run)
     due = decided.due.steps.get(sls) if decided.due else None
     names = master.in_service(cluster)
     if due is not None:
@@ -49,7 +50,7 @@ def run_states(
     }
     planned |= {"moves": decided.targets} if decided.targets else {}
     planned |= {"new": True} if master.run.is_new else {}
-    planned |= {"deferred": [vm.name for vm in decided.deferred]} if decided.deferred else {}
+    planned |= {"deferred": [vm.name for vm in master.run.deferred]} if master.run.deferred else {}
     kwargs = {"mods": sls, "pillar": {**(pillar or {}), PLANNED: planned}}
     nodes = Nodes.of(master, digest, cluster)
     replies = nodes.replies([*map(cluster.name_of_minion, minions)], "state.sls", kwargs)
@@ -69,7 +70,7 @@ def run_states(
 
 def leader_of_run(master: Master, pillar: str, cluster: ClusterSpec) -> str:
     """Return the leader in the plan of this run; where none was chosen, as the nodes see it."""
-    if chosen := master.run.deployment.leader:
+    if chosen := decisions(master.run).leader:
         return chosen
     trusted = latest(master, pillar).trusted
     return seen_by(cluster, trusted[0]) if trusted else cluster.nodes[0].name
@@ -86,5 +87,5 @@ def require_states(
 
 
 def _unplanned(master: Master, node: str, done: Plan) -> list[str]:
-    plan = master.run.deployment.plan
+    plan = decisions(master.run).plan
     return plan.unplanned(node, done) if plan else []

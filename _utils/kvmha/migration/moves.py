@@ -14,7 +14,7 @@ from kvmha.core.printable import some
 from kvmha.core.printable import table as aligned
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import canonical
-from kvmha.jobs.run_record import Move
+from kvmha.deployment.decisions import Move
 from kvmha.migration import shortages
 from kvmha.migration.offers import (
     ABSENT,

@@ -6,6 +6,7 @@ from collections.abc import Collection
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
+from kvmha.deployment.decisions import decisions
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.migration import joining, shortages, system_node
 from kvmha.migration.offers import (
@@ -28,7 +29,7 @@ def plan(
     members = joining.members(snapshot)
     new = [node for node in fresh if members and not snapshot.is_member(node)]
     problems, bare = _judge(master, spec, members, new, start=False)
-    master.run.deployment.joining = (members, bare)
+    decisions(master.run).joining = (members, bare)
     notes = [
         f"{node} is checked against the VMs once it has libvirt, before it joins" for node in bare
     ]
@@ -37,7 +38,7 @@ def plan(
 
 def check(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
     """Return why a host that was bare in the plan of this run may not join."""
-    members, bare = master.run.deployment.joining
+    members, bare = decisions(master.run).joining
     return texts(_judge(master, spec, members, bare, start=True)[0])
 
 

@@ -14,7 +14,7 @@ from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
 from kvmha.corosync import system_authkey as authkey
 from kvmha.deployment import survey
-from kvmha.jobs.run_record import Move
+from kvmha.deployment.decisions import Move, decisions
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes, required
@@ -66,9 +66,9 @@ def matrix(master: Master, spec: dict[str, Any] | None = None) -> dict[str, list
     changes only some VMs asks only about those.
     """
     cluster, snapshot = master.cluster(spec)[1], latest(master, spec)
-    if (due := master.run.deployment.due) and (changed := due.changed_vms(cluster)):
+    if (due := decisions(master.run).due) and (changed := due.changed_vms(cluster)):
         cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name in changed))
-    later = {vm.name for vm in master.run.deployment.deferred} | snapshot.installing
+    later = {vm.name for vm in master.run.deferred} | snapshot.installing
     if later:  # they have no XML yet
         cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in later))
     nodes = [node for node in master.in_service(cluster) if not snapshot.is_parked(node)]
@@ -159,14 +159,14 @@ def _failures(
 
 def check_deployment(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
     """Return why a live migration that the plan of this run has announced would fail."""
-    if (held := master.run.deployment.held) is not None:
+    if (held := decisions(master.run).held) is not None:
         return list(held)
     return texts(_planned_failures(master, spec))
 
 
 def _planned_failures(master: Master, spec: dict[str, Any] | None) -> list[Problem]:
     stay = {vm.name for vm in master.cluster(spec)[1].vms if not vm.migrate}
-    moves = [move for move in master.run.deployment.moves if move.is_live and move.vm not in stay]
+    moves = [move for move in decisions(master.run).moves if move.is_live and move.vm not in stay]
     return _failures(master, moves, spec)
 
 
@@ -175,18 +175,18 @@ def hold_failing(master: Master, spec: dict[str, Any] | None = None) -> list[str
 
     Returns the problems, unless each belongs to one VM.
     """
-    failures, planned = _planned_failures(master, spec), master.run.deployment.moves
+    failures, planned = _planned_failures(master, spec), decisions(master.run).moves
     places = {f"{move.vm} on {move.target}": move for move in planned}
     failing, problems = {places.get(failure.place) for failure in failures}, texts(failures)
     if None in failing:
         return problems
     if failing:
         targets = {move.resource: "" if move in failing else move.target for move in planned}
-        master.run.deployment.targets = targets
+        decisions(master.run).targets = targets
         for problem in problems:
             master.progress(f"  {problem}")
         problems.append("These VMs keep their hosts and their location rules.")
-    master.run.deployment.held = problems
+    decisions(master.run).held = problems
     return []
 
 

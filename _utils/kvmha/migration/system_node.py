@@ -25,14 +25,14 @@ from kvmha.migration.offers import (
 )
 from kvmha.migration.system_host import FIRMWARE, Host, free_huge_pages
 from kvmha.migration.system_running import LIST, running
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.storage import system_answers as storage
-from kvmha.vms.adopt.desired import may_be_at
 from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain.disk_differences import differences
 from kvmha.vms.domain.merge import owned
 from kvmha.vms.domain.needs import Needs, needs
+from kvmha.vms.domain.pillar_entry import may_be_at
 from kvmha.vms.firmware.system import swtpm_id
 from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt import system_daemons as daemons
@@ -170,7 +170,7 @@ def _lost_disks(spec: ClusterSpec, vm: Vm, xml: str) -> tuple[str, ...]:
 
 def _read(spec: ClusterSpec, vm: Vm) -> tuple[domain_format.Element, str]:
     """Return the VM's XML file; failing that, the pillar's domain and the reason."""
-    path, why = domain.xml_path(spec, vm), ABSENT
+    path, why = xml_path(spec, vm), ABSENT
     try:
         if (text := files.read(path)) is not None:
             return domain_format.parse(text, where=path), ""

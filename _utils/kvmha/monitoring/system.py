@@ -1,7 +1,6 @@
-"""Figures for Prometheus on this node: the timer that writes them, and the writing itself.
+"""One run of the timer that writes this node's metrics for Prometheus.
 
-Run as a program, ``python -m kvmha.monitoring.system``, it writes them once: without Salt, since
-starting that each minute costs more than all the looks together.
+It runs without Salt, whose start each minute would cost more than all the looks together.
 """
 
 from __future__ import annotations
@@ -17,19 +16,16 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
 from kvmha.corosync import system as corosync
 from kvmha.corosync import system_running as corosync_running
 from kvmha.fencing import system_sbd as sbd
-from kvmha.host import system_services as services
 from kvmha.host import system_timer as timer
-from kvmha.host.system_services import Unit
+from kvmha.host.system_restarts import outstanding
 from kvmha.monitoring import desired
 from kvmha.notifications.system_outbox import delays
 from kvmha.observing.views import format_prometheus, metrics
-from kvmha.operations.rolling_restart import system_node as restart
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import merge as cib_merge
 from kvmha.resources import desired as resources_desired
@@ -41,37 +37,7 @@ from kvmha.vms.libvirt import migration_default
 from kvmha.vms.libvirt.system_migration_default import on_this_host
 from kvmha.vms.usage import system as usage
 
-_ROOT = Path("/")
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
-
-
-def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
-    """Return what makes this node write its figures, or leave that, as the pillar says.
-
-    Starts no program where nothing is said and nothing of ours is there.
-    """
-    config = files.read(files.below(root, desired.CONFIG))
-    old = desired.previous_settings(config)
-    paths = [*desired.METRICS.paths, *filter(None, [old["path"]])]
-    existing = {path: files.read(files.below(root, path)) for path in paths}
-    plans = [
-        desired.plan(node, existing),
-        timer.plan(runner, desired.METRICS, desired.files(node), root),
-    ]
-    units = _exporter(node, old["exporter"])
-    return Plan.joined([*plans, services.plan(runner, units)] if units else plans)
-
-
-def apply(runner: Runner, node: desired.Here, todo: Plan, root: Path = _ROOT) -> None:
-    """Do what ``plan`` said: write or remove the files, start or stop timer and exporter."""
-    timer.apply(runner, desired.METRICS, desired.files(node), todo, root)
-
-
-def _exporter(node: desired.Here, exporter: str) -> list[Unit]:
-    """An exporter that we had started ends with our word; one of somebody else stays."""
-    if node.exporter:
-        return [Unit(node.exporter, running=True)]
-    return [Unit(exporter, enabled=False)] if exporter else []
 
 
 # --- looking and writing -----------------------------------------------------------------------
@@ -169,7 +135,7 @@ def _conf_drift(runner: Runner, spec: ClusterSpec) -> int:
 
 def _running_drift(runner: Runner, spec: ClusterSpec) -> int:
     spec = corosync.fitted(runner, spec, {})
-    return len(corosync_running.plan(runner, spec).changes) + len(restart.outstanding(runner, spec))
+    return len(corosync_running.plan(runner, spec).changes) + len(outstanding(runner, spec))
 
 
 def _cib_drift(runner: Runner, spec: ClusterSpec, agent: str) -> int | None:

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kvmha.core.runner import Runner
-from kvmha.host_health.system import Care
 from kvmha.host_health.system_disks import used_shares
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
-from kvmha.observing.problems.storage import FILLING
+from kvmha.notifications.system_care import Care
 from kvmha.pacemaker.format_crm_mon import ClusterState
+from kvmha.storage.format_health import FILLING
 
 HOST_SICK, SYSTEM_DISK_FILLING = "host_sick", "system_disk_filling"
 _RELIEVED = 0.85  # used share

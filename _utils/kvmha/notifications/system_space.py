@@ -18,8 +18,8 @@ from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.notifications import system_outbox as outbox
 from kvmha.notifications.condition import Condition
-from kvmha.observing.problems.storage import FILLING
 from kvmha.pacemaker import format_attrd as attrd
+from kvmha.storage.format_health import FILLING
 from kvmha.storage.system_health import used_share
 from kvmha.vms import system_paused
 

@@ -9,9 +9,8 @@ from typing import Any
 from kvmha.agents.state import UPLINK_REPORT
 from kvmha.core.runner import Runner
 from kvmha.host.system_uplinks import reported
-from kvmha.host.uplinks import LinkFault, faults
+from kvmha.host.uplinks import CLONE, LinkFault, faults
 from kvmha.notifications.condition import Condition
-from kvmha.resources.uplink_watch import CLONE
 
 UPLINK_LOST, BOND_MEMBER_LOST = "uplink_lost", "bond_member_lost"
 _ALL_REPORTED = 15.0  # seconds until the other hosts on the same switch have reported, too

@@ -25,7 +25,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.history.entry import STOPPED
-from kvmha.host_health.system import Care
+from kvmha.host.system_memory import counted
 from kvmha.notifications import (
     system_backups,
     system_boot,
@@ -40,14 +40,14 @@ from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, VM_FAILED, 
 from kvmha.notifications.look import Look
 from kvmha.notifications.movements import movements
 from kvmha.notifications.state import BATTERY, State
+from kvmha.notifications.system_care import Care
 from kvmha.notifications.system_delivery import Courier
-from kvmha.notifications.system_history import Keeper
 from kvmha.notifications.system_host import Host
+from kvmha.notifications.system_keeper import Keeper
 from kvmha.notifications.system_state import STATE, read_state
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker import system_poweroff
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
-from kvmha.resources import system_room
 
 log = logging.getLogger(__name__)
 
@@ -208,7 +208,7 @@ def _sender(look: Look, event: Event) -> str:
 
 def _shortages(look: Look) -> dict[str, str]:
     try:
-        room = system_room.counted()
+        room = counted()
     except (KvmhaError, OSError):  # the message then lacks this reason
         return {}
     places = {vm_resource(vm): hosts for vm, hosts in look.places.items()}

@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.plan import Change
+from kvmha.host.uplinks import CLONE
 from kvmha.pacemaker.cib.address import address
 from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, Former
 from kvmha.pacemaker.cib.ids import repeated
@@ -19,7 +20,7 @@ from kvmha.pacemaker.cib.nodes import with_ids
 from kvmha.pacemaker.cib.types import Exact, Types
 from kvmha.pacemaker.desired_xml import encode
 from kvmha.pacemaker.schema import Cib
-from kvmha.resources import fencing, placement, retry, tiers, uplink_watch, vm_monitor, vms
+from kvmha.resources import fencing, placement, retry, tiers, vm_monitor, vms
 from kvmha.resources.overlay import flatten, merge
 from kvmha.resources.shorthands import PARTS, former, owners, shorthand
 from kvmha.spec.cluster import ClusterSpec
@@ -57,10 +58,10 @@ def build(
         by_memory = placement.by_memory(spec, own.constraints)
         outdated = (*desired.former, *placement.former(spec, by_memory))
         desired = replace(desired, by_memory=by_memory, former=outdated)
-    has_watch = desired.tree.find(f"resources/*[@id='{uplink_watch.CLONE}']") is not None
+    has_watch = desired.tree.find(f"resources/*[@id='{CLONE}']") is not None
     return replace(
         desired,
-        gone=(uplink_watch.CLONE,) if whole and not has_watch else (),
+        gone=(CLONE,) if whole and not has_watch else (),
         owners=owners(spec),
         aside=former(spec),
         initial=initial(spec),

@@ -25,14 +25,6 @@ def ordinary_memory() -> int:
     return host.memory() - host.memory("Hugetlb")
 
 
-def counted() -> room.Room:
-    """Return the memory that Pacemaker counts, from this host's copy of the CIB."""
-    text = host.cib()
-    if "placement-strategy" not in text:
-        return room.Room()
-    return room.read(cib.parse(text).find("configuration"))
-
-
 def plan(runner: Runner, spec: ClusterSpec, name: str, memory: int) -> Plan:
     """Return the change of the capacity of this node, which has ``memory`` bytes."""
     if not placement.is_measured(spec):

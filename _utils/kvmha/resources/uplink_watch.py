@@ -14,6 +14,7 @@ from kvmha.agents.state import HAS_UPLINK
 from kvmha.core import typed_values
 from kvmha.core.names import VM_PREFIX, is_vm_resource, vm_name_of
 from kvmha.core.values import whole_seconds
+from kvmha.host.uplinks import WATCH
 from kvmha.pacemaker.cib.document import UPLINK
 from kvmha.pacemaker.schema import Constraint
 from kvmha.pacemaker.schema_parts import Condition, Rule
@@ -25,8 +26,6 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.schema_networks import BRIDGE, DIRECT
 from kvmha.vms.schema import Vm
 
-WATCH = "uplink-watch"
-CLONE = f"{WATCH}-clone"
 # Above stickiness, ``prefer`` and the wishes of placement; below the target of a job, and the pin
 # of a failed migration. It is a bonus, because Pacemaker takes any negative sum for a ban.
 # It counts only during a loss: even a bonus on all hosts changes how Pacemaker places VMs.

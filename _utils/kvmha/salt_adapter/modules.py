@@ -13,7 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 from kvmha.core import read_only, signals
 from kvmha.core.allowance import Allowance
 from kvmha.core.cost import meter
-from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system
+from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system, refuse_options
 from kvmha.core.memo import once_per_look
 from kvmha.core.names import confirmation, confirms
 from kvmha.core.plan import Disruption, Plan
@@ -30,14 +30,6 @@ from kvmha.salt_adapter.screen import for_people
 
 P = ParamSpec("P")
 R = TypeVar("R")
-AT_WORK = (
-    "state.",
-    "kvmha_adopt.",
-    "kvmha_job.act",
-    "kvmha_maintenance.",
-    "kvmha_cluster_wide.",
-    "kvmha_backup.restore",
-)
 Name = TypeVar("Name", str, str | None)
 
 hide_unclosed()
@@ -246,19 +238,6 @@ def _refuse_foreign(
     return named
 
 
-def refuse_options(given: Mapping[str, Any]) -> None:
-    """Raise KvmhaError for a text that a program would take for an option of its own."""
-    for key, value in given.items():
-        if key.startswith("__") or key == "seconds":  # Salt's own; and a time, such as -90s
-            continue
-        for text in value if isinstance(value, list | tuple) else (value,):
-            if isinstance(text, str) and text.startswith("-"):
-                hint = "names begin with a letter or a number, paths with /"
-                raise KvmhaError(
-                    f"{text!r} begins with a hyphen, and could be read as an option", hint=hint
-                )
-
-
 def unless_as_found(part: str) -> Callable[[Callable[P, Any]], Callable[P, Any]]:
     """Return a decorator for a function that plans: nothing while ``part`` is in ``as_found``."""
 
@@ -320,16 +299,6 @@ def allowance(pillar: Mapping[str, Any]) -> Allowance:
         return run | Allowance.from_pillar(load_own(pillar).allowed)
     except KvmhaError:
         return run  # a document with mistakes allows nothing, and its states name them
-
-
-def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
-    """Return the states and maintenance that run on this minion; ``salt`` is ``__salt__``.
-
-    They go on when the run on the master is killed.
-    """
-    names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
-    names -= {"kvmha_maintenance.activity"}
-    return sorted(name for name in names if name.startswith(AT_WORK))
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:

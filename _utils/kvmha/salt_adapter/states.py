@@ -86,8 +86,7 @@ def when_due(state: State[P]) -> State[P]:
     @functools.wraps(state)
     def call(*args: P.args, **kwargs: P.kwargs) -> dict[str, Any]:
         name = args[0] if args else kwargs["name"]
-        due = run_of(state.__globals__["__context__"]).deployment.due
-        notes = due.idle.get(str(name)) if due else None
+        notes = run_of(state.__globals__["__context__"]).idle.get(str(name))
         if notes is None:
             return guarded(*args, **kwargs)
         result = {"name": name, "changes": {}, "result": True, "comment": "Nothing is due."}

@@ -354,3 +354,12 @@ class ClusterSpec:
         if filesystem is None:
             raise ValueError(f"vm {vm.name} has no filesystem")
         return f"{filesystem.mount}/{vm.name}"
+
+
+def xml_path(spec: ClusterSpec, vm: Vm) -> str:
+    """Return the path of the domain XML of ``vm``, outside libvirt's own folders.
+
+    The resource agent undefines the domain before it creates it, which removes a file below
+    /etc/libvirt/qemu (resource-agents, heartbeat/VirtualDomain).
+    """
+    return f"{spec.folder_of(vm)}/{vm.name}.xml"

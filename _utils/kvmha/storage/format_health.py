@@ -11,6 +11,7 @@ _UNREACHABLE = re.compile(r"^(stalled|lost|damaged) (\S+) (\d+)$", re.MULTILINE)
 _MAP = re.compile(r"^(.+): \d+ \d+ multipath (.*)$", re.MULTILINE)
 # Device number, active or failed, count of failures: multipath_status in drivers/md/dm-mpath.c.
 _PATH = re.compile(r"\d+:\d+ ([AF]) \d+")
+FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,4 @@
-"""The schedule on this node: its timer, and one run of it, which needs neither Salt nor a master.
+"""One run of the backups' timer on this node, which needs neither Salt nor a master.
 
 Each backup and proof has a process of its own, so a long one holds up nothing else. See ADR 75.
 """
@@ -7,56 +7,30 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import ExitStack
 from multiprocessing import get_context
 from multiprocessing.process import BaseProcess
 from pathlib import Path
-from typing import Any
 
 from kvmha.calls.system_node_calls import NodeContext
-from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.history import caller
 from kvmha.host import system_timer as timer
 from kvmha.host.desired_timer import Settings
-from kvmha.vm_backup import desired
 from kvmha.vm_backup import system_due as due
 from kvmha.vm_backup.desired import TICK_SECONDS, TIMER
 from kvmha.vm_backup.format_records import BACKUP, PROOF
 from kvmha.vm_backup.proof.system import prove
 from kvmha.vm_backup.schedule import Run
-from kvmha.vm_backup.system_probe import fault, probe
+from kvmha.vm_backup.system_probe import probe
 from kvmha.vm_backup.system_slots import Slots
 from kvmha.vm_backup.take.system import back_up
 
 _ROOT = Path("/")
 POLL_SECONDS = 2.0
-
-
-def plan(here: NodeContext, document: Mapping[str, Any], root: Path = _ROOT) -> Plan:
-    """Return what sets the timer up, or removes it. Without backups it starts no program."""
-    wanted = _files(here, document)
-    todo = TIMER.plan(wanted, {path: files.read(files.below(root, path)) for path in TIMER.paths})
-    error = fault(here)
-    advice = Plan(advice=(f"{here.node} cannot write backups: {error}",) if error else ())
-    return Plan.joined([todo, timer.plan(here.runner, TIMER, wanted, root), advice])
-
-
-def apply(here: NodeContext, document: Mapping[str, Any], todo: Plan, root: Path = _ROOT) -> None:
-    """Do what ``plan`` has returned."""
-    timer.apply(here.runner, TIMER, _files(here, document), todo, root)
-    probe(here, root)  # the last result may be of another directory, and the timer gone
-
-
-def _files(here: NodeContext, document: Mapping[str, Any]) -> dict[str, str]:
-    """Without a schedule, the timer still cleans up after a backup that was killed."""
-    if not here.cluster.vm_backups.directory:
-        return {}
-    return desired.files(document, here.node)
 
 
 class Dispatcher:

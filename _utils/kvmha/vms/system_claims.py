@@ -20,11 +20,11 @@ from kvmha.disks import sources as disk_sources
 from kvmha.disks import system_owners as disk_owners
 from kvmha.host import system as host
 from kvmha.host import system_homes as homes
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import system_names as names
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import complete, parse_stored, xml_path
+from kvmha.vms.domain.desired import complete, parse_stored
 from kvmha.vms.schema import Vm
 from kvmha.vms.system_places import as_placed, read_xml
 

@@ -23,12 +23,11 @@ from kvmha.host import system as host
 from kvmha.host import system_room as room
 from kvmha.resources.system_ties import tie, untie
 from kvmha.resources.vms import on_filesystem
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from kvmha.vms import system_leftovers as leftovers
 from kvmha.vms import system_places as places
-from kvmha.vms.domain import desired as domain
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
 from kvmha.vms.leases import system_virtlockd as virtlockd
@@ -199,7 +198,7 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
         files.sync(used)
         if files.read(_draft(spec, vm)) != text:
             files.write(_draft(spec, vm), text, mode=0o600)
-        files.rename(_draft(spec, vm), domain.xml_path(spec, vm))
+        files.rename(_draft(spec, vm), xml_path(spec, vm))
     blocks.resume(vm.name)
     resumed = time.monotonic()
     files.remove(_draft(spec, vm))
@@ -213,7 +212,7 @@ def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
 
 
 def _stored(spec: ClusterSpec, vm: Vm) -> domain_format.Element:
-    path = domain.xml_path(spec, vm)
+    path = xml_path(spec, vm)
     return domain_format.parse(files.read(path) or "", where=path)
 
 

@@ -16,13 +16,13 @@ from kvmha.core.memo import derived, once_per_look
 from kvmha.core.xml_text import select
 from kvmha.disks.sources import path_of, sources
 from kvmha.host import system_homes as homes
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_images as images
 from kvmha.vms.cdrom import desired as cdrom
 from kvmha.vms.cdrom.places import is_within, mounts
 from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import parse_stored, xml_path
+from kvmha.vms.domain.desired import parse_stored
 from kvmha.vms.domain.desired_disks import driver_type, new_format, stem
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.identity import identified

@@ -13,10 +13,10 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import build, xml_path
+from kvmha.vms.domain.desired import build
 from kvmha.vms.domain.desired_disks import SEED, seed_drives, seed_path
 from kvmha.vms.domain.merge import owned
 from kvmha.vms.domain.overlays import target_of

@@ -12,6 +12,7 @@ import pytest
 
 from kvmha.pillar import load
 from kvmha.resources import vms
+from kvmha.spec.cluster import xml_path
 from kvmha.vms import desired_monitor as guest_monitor
 from kvmha.vms.domain import desired as build
 from lab import guest
@@ -40,7 +41,7 @@ def resource_agent(spec, libvirt, tmp_path):
     folder = Path(spec.folder_of(vm))
     folder.mkdir(parents=True)
     (folder / "disk0.raw").write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
-    Path(build.xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
+    Path(xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
     program = Path(guest_monitor.path(spec, vm))
     program.write_text(guest_monitor.script(spec, vm))
     program.chmod(0o755)

@@ -19,6 +19,7 @@ from kvmha.operations.vm_power import system_resume
 from kvmha.pillar import load
 from kvmha.resources import vms
 from kvmha.resources.agents import virtual_domain
+from kvmha.spec.cluster import xml_path
 from kvmha.vms import desired_monitor, system_paused
 from kvmha.vms import system_stalls as stalls
 from kvmha.vms.domain import desired
@@ -48,7 +49,7 @@ class Host:
         self.inside = ["nsenter", "-m", "-n", "-t", (folder / "pid").read_text().strip()]
         self.guest = Guest("127.0.0.1", self.run)
         self.xml, self.check = (
-            Path(desired.xml_path(spec, vm)),
+            Path(xml_path(spec, vm)),
             Path(desired_monitor.path(spec, vm)),
         )
         self.xml.parent.mkdir()

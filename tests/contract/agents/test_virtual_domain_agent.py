@@ -21,9 +21,10 @@ from kvmha.pillar import load
 from kvmha.resources import vms
 from kvmha.resources.agents import virtual_domain
 from kvmha.resources.agents.system import install
+from kvmha.spec.cluster import xml_path
 from kvmha.vm_backup.take import format_libvirt
 from kvmha.vms import desired_monitor
-from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.domain.desired import Observed, desired_xml
 from kvmha.vms.libvirt.desired_shutdown import ORDER
 from kvmha.vms.schema_monitor import Monitor, SerialProbe
 from kvmha.vms.system_processes import guests

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
+from kvmha.calls.system_node_calls import at_work
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
@@ -24,7 +25,6 @@ from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.system_cib import query
 from kvmha.resources.system_retries import status_and_limits
-from kvmha.salt_adapter.modules import at_work
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.system_paused import by_io_error

@@ -10,6 +10,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
 from kvmha.host import system as host
+from kvmha.host.system_memory import counted
 from kvmha.observing.facts.aspects import Configuration, Crm, Overrides, Schedule
 from kvmha.observing.facts.system_look import IF_LATE, Look
 from kvmha.pacemaker.cib import document as cib
@@ -19,7 +20,7 @@ from kvmha.pacemaker.cib.marks import STOPPED
 from kvmha.pacemaker.system_cib import query, require_cib
 from kvmha.pacemaker.transitions import Transition, of_simulation
 from kvmha.resources import vm_monitor
-from kvmha.resources.system_room import counted, ordinary_memory
+from kvmha.resources.system_room import ordinary_memory
 from kvmha.resources.transition import system_simulation as simulation
 
 

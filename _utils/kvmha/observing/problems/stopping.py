@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from kvmha.core.unknown import Unknown
+from kvmha.fencing.desired_watchdog import reset
 from kvmha.observing.facts.snapshot import Snapshot
 
 
@@ -21,12 +22,3 @@ def resets(snapshot: Snapshot, names: Collection[str]) -> list[str]:
         elif node.watchdog.nowayout:
             reasons.append(reset(node.name, node.watchdog.nowayout))
     return reasons
-
-
-def reset(name: str, driver: str) -> str:
-    """Return that sentence for a host whose watchdog has this ``driver``, or only a device."""
-    option = f"{'DRIVER' if driver.startswith('/') else driver}.nowayout=0"
-    return (
-        f"{name} would be reset when SBD stops, because its watchdog ({driver}) is set to nowayout "
-        f"(hint: boot it with {option}: docs/how-to/fencing.md#turn-off-nowayout)"
-    )

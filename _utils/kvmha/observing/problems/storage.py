@@ -28,10 +28,8 @@ from kvmha.resources.lvm import base
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.spec.devices import paths
 from kvmha.spec.volumes import used_by_a_vm, volumes
-from kvmha.storage.format_health import check_command
+from kvmha.storage.format_health import _FULL, FILLING, check_command
 from kvmha.storage.multipath.paths import data_disks, not_queueing
-
-FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
 
 
 def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:

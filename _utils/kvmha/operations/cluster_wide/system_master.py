@@ -12,6 +12,7 @@ from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.deployment import cluster_wide, restarts
+from kvmha.deployment.decisions import decisions
 from kvmha.deployment.restarts import STOP
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_runner import perform
@@ -159,14 +160,14 @@ def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
 
 def plan(master: Master) -> dict[str, Any]:
     """Return this deployment's remaining cluster-wide changes."""
-    return master.run.deployment.cluster_wide.to_dict()
+    return decisions(master.run).cluster_wide.to_dict()
 
 
 def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
     """Make them; return them with the outages as notes, and each minion's other changes."""
     job, todo = (
         Job.of(master, needs=BASIC | {Aspect.ADOPTION, Aspect.TASKS}),
-        master.run.deployment.cluster_wide,
+        decisions(master.run).cluster_wide,
     )
     todo.refuse_stale(expect)
     try:
@@ -177,7 +178,7 @@ def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
-    master.run.deployment.cluster_wide = Plan()
+    decisions(master.run).cluster_wide = Plan()
     return Plan(todo.changes, notes=outages), of_nodes
 
 

@@ -10,6 +10,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.deployment import cluster_wide, restarts
+from kvmha.deployment.decisions import decisions
 from kvmha.deployment.survey import Answers
 from kvmha.fencing import disk_change
 from kvmha.fencing.disk_change import Disks, Method, Setups, Way
@@ -119,7 +120,7 @@ def apply(master: Master, *, ending: bool, expect: str | None = None) -> dict[st
     if ending:
         nodes.ask_each(running, system_node.require_watchers)
         nodes.ask(running[0], system_node.set_bridge, [])
-        master.run.deployment.unreported.discard(f"cib:primitive/{SBD_ID}/param/devices")
+        decisions(master.run).unreported.discard(f"cib:primitive/{SBD_ID}/param/devices")
     elif way.method is Method.BRIDGE:
         wanted = cluster.fencing.disks
         # A node accepts only disks that it knows.
@@ -162,7 +163,7 @@ def switch_stopped(master: Master, names: Sequence[str]) -> Plan:
 
 def _reported(master: Master, done: Plan) -> Plan:
     """Record changes that the plan has listed under later steps."""
-    master.run.deployment.unreported.difference_update(it.address for it in done.changes)
+    decisions(master.run).unreported.difference_update(it.address for it in done.changes)
     return done
 
 

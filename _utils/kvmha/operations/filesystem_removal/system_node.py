@@ -18,8 +18,8 @@ from kvmha.pacemaker.cib.document import parse
 from kvmha.resources import system as resources
 from kvmha.resources.desired import without
 from kvmha.resources.system_removal import stop
+from kvmha.spec.cluster import xml_path
 from kvmha.storage.system_answers import FOLDER
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.libvirt import format_conf
 from kvmha.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, RUNNING, uses_virtlockd
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.fencing.desired_watchdog import reset
 from kvmha.fencing.system_watchdog import nowayout
 from kvmha.host import system_services as services
-from kvmha.observing.problems.stopping import reset
 from kvmha.pacemaker import system as pacemaker
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.tasks import system as tasks

@@ -16,6 +16,7 @@ from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
+from kvmha.fencing.desired_watchdog import reset
 from kvmha.jobs import system_incidents as incidents
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.system_health import observe
@@ -25,7 +26,6 @@ from kvmha.jobs.system_runner import Step, perform, preview
 from kvmha.migration.system_master import failing_moves
 from kvmha.observing.facts.aspects import BASIC, Aspect, Membership
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.problems.stopping import reset
 from kvmha.operations.maintenance.system_master import NEEDS, obstacles
 from kvmha.operations.maintenance.system_node import plan_standby, set_standby
 from kvmha.operations.node_removal.system_node import Departure, depart, former_ids, plan_departure

@@ -11,9 +11,9 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
 from kvmha.deployment import restarts
+from kvmha.deployment.decisions import Move
 from kvmha.jobs import system_excuses as excuses
 from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs.run_record import Move
 from kvmha.jobs.system_health import latest
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes

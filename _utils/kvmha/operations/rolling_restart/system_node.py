@@ -3,20 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from pathlib import Path
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
-from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Change, Plan
+from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync import format_conf as corosync_conf
 from kvmha.corosync import system as corosync
-from kvmha.corosync import system_started_with as started_with
 from kvmha.deployment import restarts
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing.desired_sbd import WATCHDOG
+from kvmha.host.system_restarts import outstanding
 from kvmha.operations.maintenance.system_services import refuse_reset, wait_online
 from kvmha.operations.maintenance.system_standby import without_node
 from kvmha.pacemaker import system as pacemaker
@@ -36,21 +30,6 @@ def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
         return Plan()
     active = [domain.name for domain in Libvirt(runner).domains().values() if domain.active]
     return Plan(changes, name, impact=restarts.impact(on_this_host(spec), name, active))
-
-
-def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tuple[Change, ...]:
-    """Return the new settings that the cluster services would read at their next start."""
-    environment = started_with.variables(root / "proc")
-    device = watchdog.device(spec.fencing.sbd, root) if spec.fencing.sbd else ""
-    if watchdog.is_same(device, fed := environment.get(WATCHDOG, ""), root):
-        device = fed
-    timeout = int(watchdog.attribute(device, "timeout", root) or 0)
-    text = files.read(root / corosync.CONF.relative_to("/"))
-    desired = corosync_desired.build(spec, corosync_conf.parse(text) if text is not None else None)
-    return (
-        *restarts.of_sbd(spec, environment, timeout, device),
-        *restarts.of_corosync(corosync.running(runner), desired),
-    )
 
 
 def apply(

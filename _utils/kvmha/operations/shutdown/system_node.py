@@ -4,13 +4,8 @@ from __future__ import annotations
 
 from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.core.runner import Runner
+from kvmha.corosync.system import cancel_wait_for_all
 from kvmha.operations.maintenance import system_standby as standby
-
-
-def cancel_wait_for_all(runner: Runner) -> None:
-    """Let corosync grant quorum, until it restarts. Pacemaker then fences the absent nodes."""
-    runner.run(["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"])
 
 
 @acts

@@ -7,6 +7,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.deployment.decisions import decisions
 from kvmha.jobs.system_job import Job
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.observing.facts.host_facts import HostFacts
@@ -19,7 +20,7 @@ def announce(job: Job, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
     """Return a deployment's plan, which counts on its rescans, and record that only this grows."""
     seen = {name: host.layers for name, host in hosts.items()}
     todo = growth(kind, [node.name for node in job.cluster.nodes], seen).plan
-    decided = job.master.run.deployment
+    decided = decisions(job.master.run)
     decided.growth = {*(decided.growth or ()), *(change.address for change in todo.changes)}
     return todo
 
@@ -45,4 +46,4 @@ def _growth(master: Master, kind: str) -> Growth:
     pillar, cluster = master.cluster(None)
     nodes = Nodes.of(master, pillar, cluster)
     seen = nodes.ask_each(master.in_service(cluster), system_node.layers)
-    return growth(kind, [node.name for node in cluster.nodes], seen, master.run.deployment.growth)
+    return growth(kind, [node.name for node in cluster.nodes], seen, decisions(master.run).growth)

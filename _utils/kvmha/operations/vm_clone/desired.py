@@ -15,10 +15,10 @@ from kvmha.pillar import load
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import SavedDisk
 from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vms.adopt.desired import with_vm
 from kvmha.vms.domain.desired import complete, find
 from kvmha.vms.domain.desired_disks import seed_drives, seed_texts
 from kvmha.vms.domain.format import Element
+from kvmha.vms.domain.pillar_entry import with_vm
 from kvmha.vms.firmware.desired_xml import has_tpm
 from kvmha.vms.schema import Vm
 

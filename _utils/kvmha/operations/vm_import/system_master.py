@@ -17,7 +17,7 @@ from kvmha.operations.vm_import.desired import Drivers, Networks, Request, Surve
 from kvmha.pillar import load
 from kvmha.salt_adapter.system_salt_master import Master
 from kvmha.schema.written import yaml_line
-from kvmha.vms.adopt.desired import with_vm
+from kvmha.vms.domain.pillar_entry import with_vm
 
 
 def apply(

@@ -8,9 +8,9 @@ from dataclasses import dataclass, replace
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption
+from kvmha.host import uplinks
 from kvmha.pacemaker.cib.about import object_id
 from kvmha.pacemaker.format_crm_simulate import Action
-from kvmha.resources import uplink_watch
 from kvmha.resources.retry import RETRY
 from kvmha.resources.storage_watch import WATCH
 from kvmha.resources.transition.services import Service
@@ -66,7 +66,7 @@ class Consequence:
 
 def _is_harmless(action: Action) -> bool:
     """Return True for the restart of a fencing resource or of the watch; a stop is not harmless."""
-    if action.resource == uplink_watch.WATCH:  # it stops when no VM has an uplink any more
+    if action.resource == uplinks.WATCH:  # it stops when no VM has an uplink any more
         return True
     return (action.fencer or action.resource in (WATCH, RETRY)) and bool(action.target)
 

@@ -16,7 +16,6 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vms.adopt.desired import PathFacts, snippet
 from kvmha.vms.cdrom.desired import BOOT_ORDER, DRIVE
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import generation
@@ -27,6 +26,7 @@ from kvmha.vms.domain.desired_hardware import AGENT, add_agent_channel
 from kvmha.vms.domain.format import NAMESPACE, OWNED, Element
 from kvmha.vms.domain.identity import derived_mac
 from kvmha.vms.domain.overlays import base_of
+from kvmha.vms.domain.pillar_entry import PathFacts, snippet
 from kvmha.vms.schema import Vm
 
 _WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)

@@ -15,6 +15,7 @@ from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.wait import eventually
+from kvmha.spec.cluster import xml_path
 from kvmha.vm_backup.format_records import SCRATCH, Manifest
 from kvmha.vm_backup.store import system as store
 from kvmha.vm_backup.take import format_libvirt
@@ -24,7 +25,6 @@ from kvmha.vm_backup.take.system_images import Instant, Source
 from kvmha.vm_backup.transfer.system_nbd import over_nbd
 from kvmha.vms import system_freeze as freezes
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.libvirt.system_client import Libvirt
 from kvmha.vms.libvirt.system_virsh import Virsh
 from kvmha.vms.schema import Vm

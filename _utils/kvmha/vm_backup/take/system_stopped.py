@@ -13,7 +13,7 @@ from kvmha.core.runner import Runner
 from kvmha.disks.sources import key
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.spec.volumes import path, volumes
 from kvmha.vm_backup.format_records import BACKUP, Manifest
 from kvmha.vm_backup.take import format_libvirt
@@ -22,7 +22,6 @@ from kvmha.vm_backup.take.format_libvirt import Disk
 from kvmha.vm_backup.take.system_images import Instant, Source
 from kvmha.vm_backup.transfer.system_nbd import Options
 from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.guard import system as guard
 from kvmha.vms.guard import system_chain as chains
 from kvmha.vms.schema import Vm

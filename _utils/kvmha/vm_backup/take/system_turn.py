@@ -12,10 +12,10 @@ from kvmha.core.errors import Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.wait import pause
 from kvmha.pacemaker import system as pacemaker
+from kvmha.spec.cluster import xml_path
 from kvmha.vm_backup.format_records import BACKUP
 from kvmha.vm_backup.system_slots import Slots
 from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.tasks.record import CLONE
 from kvmha.vms.tasks.system import Task

@@ -9,8 +9,6 @@ from dataclasses import dataclass
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 
-RECORD = ".adopting.json"  # in the VM's folder, while its files may be incomplete
-
 
 @dataclass(frozen=True)
 class Copy:

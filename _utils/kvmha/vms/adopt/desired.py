@@ -5,9 +5,7 @@ Each step is known by its result, so that an interrupted run is continued. See A
 
 from __future__ import annotations
 
-import copy
-import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -16,37 +14,20 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.disks.sources import target_names
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms.adopt import desired_firmware as adopt_firmware
 from kvmha.vms.adopt.copies import Copy
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
+from kvmha.vms.domain.pillar_entry import VOLUME, PathFacts, is_disk, may_be_at, snippet
 from kvmha.vms.domain.schema import Domain
-from kvmha.vms.firmware import desired_xml as firmware
 from kvmha.vms.libvirt import migration_blockers
 from kvmha.vms.schema import Vm
 from kvmha.vms.schema_disks import Disk
 
-_VOLUME = re.compile(r"/dev/(?!disk/|mapper/|dm-)([^/]+/[^/]+)\Z")
 _SETTLED = ("/dev/disk/by-id/scsi-", "/dev/disk/by-id/wwn-", "/dev/disk/by-id/")
-# Where parts of a domain may be, beside the cluster's filesystems: of other files no node tells.
-_PLACES = ("/dev/", "/boot/", "/usr/share/", "/var/lib/libvirt/")
 OFF = ("shut off", "crashed", "no state")
-
-
-@dataclass(frozen=True)
-class Part:
-    """Something that a domain stands on: its ``role``, such as nvram, and its path.
-
-    ``shared`` tells whether all nodes have to see the same, or each only one of that name;
-    ``format`` is the image's, as the domain says it.
-    """
-
-    role: str
-    path: str
-    shared: bool = True
-    format: str = "raw"
 
 
 @dataclass(frozen=True)
@@ -84,23 +65,6 @@ class Observed:
 
 
 @dataclass(frozen=True)
-class PathFacts:
-    """A file or a ``block`` device on one node.
-
-    A file has a raw ``length`` beside its image's ``size``, and it ``refers`` to its backing file.
-    ``stable`` is the name by which all nodes find a device.
-    """
-
-    there: bool = False
-    block: bool = False
-    size: int = 0
-    length: int = 0
-    refers: str = ""
-    serial: str = ""
-    stable: str = ""
-
-
-@dataclass(frozen=True)
 class Reach:
     """The parts of a domain that a node has; it ``lacks`` these packages for UEFI or a TPM."""
 
@@ -119,32 +83,6 @@ class Case:
     snippet: dict[str, Any]
 
 
-def list_parts(root: Any) -> list[Part]:
-    """Return everything outside of itself that the domain ``root`` reads or writes by a path."""
-    parts = []
-    for disk in root.iterfind("devices/disk"):
-        source, target = disk.find("source"), disk.find("target")
-        where = target.get("dev", "?") if target is not None else "?"
-        if source is not None and {*source.attrib} - {"startupPolicy", "index"}:
-            path = source.get("file") or source.get("dev") or ""
-            kind = f"{disk.get('device', 'disk')} {where}"
-            parts.append(
-                Part(kind, path or f"({disk.get('type')})", format=overlays.format_of(disk))
-            )
-    if store := firmware.store_path(root):
-        parts.append(Part("nvram", store))
-    for tag in ("kernel", "initrd", "loader"):
-        if text := (root.findtext(f"os/{tag}") or "").strip():
-            parts.append(Part(tag, text, shared=False))
-    return parts
-
-
-def may_be_at(spec: ClusterSpec, path: str) -> bool:
-    """Tell whether a domain that is adopted may have a part at ``path``."""
-    mounts = (f"{filesystem.mount}/" for filesystem in spec.storage.filesystems)
-    return path.startswith((*mounts, *_PLACES)) and ".." not in path.split("/")
-
-
 def refuse_elsewhere(spec: ClusterSpec, paths: Iterable[str]) -> None:
     """Raise KvmhaError for the first of ``paths`` where no part of a domain may be."""
     for path in paths:
@@ -161,46 +99,13 @@ def harmless(text: str) -> str:
     return domain.render(root)
 
 
-def snippet(
-    spec: ClusterSpec, name: str, root: Any, host: str, paths: Mapping[str, PathFacts]
-) -> dict[str, Any]:
-    """Return the item of ``vms`` for the domain ``root`` that ``host`` has.
-
-    ``paths`` is what ``host`` says of each path: size, and its other names. What the vocabulary
-    cannot say stays in the domain XML.
-    """
-    files = [part.path for part in list_parts(root)]
-    filesystem = next(
-        (fs for fs in spec.storage.filesystems for f in files if f.startswith(f"{fs.mount}/")),
-        spec.storage.filesystems[0],
-    )
-    folder = f"{filesystem.mount}/{name}/"
-    item: dict[str, Any] = {"name": name, "filesystem": filesystem.name}
-    item |= {"memory": _memory(root), "vcpus": int(root.findtext("vcpu") or 1)}
-    item["type"] = root.get("type", "kvm")
-    machine = root.find("os/type")
-    if machine is not None and machine.get("machine"):
-        item["machine"] = machine.get("machine")
-    if root.find("devices/serial[@type='file']/source") is not None:
-        log = root.find("devices/serial[@type='file']/source").get("path")
-        if log == f"{folder}serial.log":
-            item["heartbeat"] = "serial"
-    item["disks"] = [
-        _disk(disk, folder, paths) for disk in root.iterfind("devices/disk") if _is_disk(disk)
-    ]
-    item["interfaces"] = list(_interfaces(root))
-    item["domain"] = adopt_firmware.settings(root)
-    item["prefer"] = [host]
-    return {key: value for key, value in item.items() if value not in ([], {})}
-
-
 def entry(
     spec: ClusterSpec, root: Any, host: str, paths: Mapping[str, PathFacts]
 ) -> dict[str, Any]:
     """Return the ``snippet``, with the keys whose defaults would be wrong for this domain."""
     item = snippet(spec, root.findtext("name"), root, host, paths)
     disks, usual = item.get("disks", []), set()
-    targets = [overlays.target_of(it) for it in root.iterfind("devices/disk") if _is_disk(it)]
+    targets = [overlays.target_of(it) for it in root.iterfind("devices/disk") if is_disk(it)]
     for disk, target in zip(disks, targets, strict=True):
         names = target_names(Disk(size=1, bus=disk.get("bus", "virtio")))
         if target != next(name for name in names if name not in usual):
@@ -234,7 +139,7 @@ def plan(
         cost = Disruption.RESOURCE_RESTART
         steps.append(Change(Action.RUN, f"{at}:shutdown", None, method, cost))
     if here.persistent or not here.placed:
-        steps.append(Change(Action.CREATE, f"{at}:xml", None, domain_desired.xml_path(spec, vm)))
+        steps.append(Change(Action.CREATE, f"{at}:xml", None, xml_path(spec, vm)))
     held = " (unmanaged until Pacemaker finds it running)" if live else ""
     resource = Change(Action.CREATE, f"{at}:resource", None, f"{vm.resource}{held}")
     gone = Change(Action.DELETE, f"{at}:definition", f"defined in libvirt on {host}", None)
@@ -281,53 +186,10 @@ def stable_name(path: str, names: Sequence[str]) -> str:
 
     ``names`` are its other names. That of a logical volume is its own.
     """
-    if _VOLUME.match(path) or path.startswith("/dev/disk/by-id/"):
+    if VOLUME.match(path) or path.startswith("/dev/disk/by-id/"):
         return path
     for prefix in _SETTLED:
         for name in sorted(names):
             if name.startswith(prefix):
                 return name
     return ""
-
-
-def _disk(disk: Any, folder: str, paths: Mapping[str, PathFacts]) -> dict[str, Any]:
-    source = disk.find("source")
-    path = source.get("file") or source.get("dev") or ""
-    view = paths.get(path, PathFacts())
-    length = view.length if overlays.format_of(disk) == "raw" else 0
-    item: dict[str, Any] = {"size": values.size(length or view.size or 1)}
-    bus = disk.find("target").get("bus", "virtio")
-    item |= {"bus": bus} if bus != "virtio" else {}
-    if disk.get("type") == "block":
-        volume = _VOLUME.match(path)
-        place = {"volume": volume[1]} if volume else {"device": view.stable or path}
-        return {**place, **item, "existing": True}
-    form = overlays.format_of(disk)
-    return {"file": path.removeprefix(folder), **item} | ({"format": form} if form != "raw" else {})
-
-
-def _interfaces(root: Any) -> Iterator[dict[str, Any]]:
-    for card in root.iterfind("devices/interface[@type='bridge']"):
-        mac, model = card.find("mac"), card.find("model")
-        item = {"bridge": card.find("source").get("bridge", "")}
-        item |= {"mac": mac.get("address")} if mac is not None else {}
-        item |= {"model": model.get("type")} if model is not None else {}
-        yield item
-
-
-def _is_disk(disk: Any) -> bool:
-    return disk.get("device", "disk") == "disk" and disk.find("source") is not None
-
-
-def _memory(root: Any) -> str:
-    memory = domain.values(root).get("memory", "")
-    return memory.replace(" ", "")
-
-
-def with_vm(document: Mapping[str, Any], item: dict[str, Any]) -> tuple[dict[str, Any], bool]:
-    """Return ``document`` with the VM ``item`` in it, and whether it was there."""
-    known = any(vm.get("name") == item["name"] for vm in document.get("vms") or ())
-    whole: Any = copy.copy(document)  # keeps its class, which says whose it is
-    if not known:
-        whole["vms"] = [*(whole.get("vms") or ()), item]
-    return whole, known

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from kvmha.core import values
 from kvmha.spec.cluster import ClusterSpec
@@ -13,21 +12,6 @@ from kvmha.vms.firmware.desired import HOW_TO
 from kvmha.vms.schema import Vm
 
 _WORDS = {"uefi": "UEFI firmware", "tpm": "swtpm"}
-
-
-def settings(root: Element) -> dict[str, Any]:
-    """Return them as ``vms[].domain``, so that each host that joins gets their packages."""
-    domain: dict[str, Any] = {}
-    if root.xpath("os[@firmware='efi']"):
-        domain["os"] = {"firmware": "efi"}
-    elif firmware.is_uefi(root):
-        domain["os"] = {"loader": root.findtext("os/loader"), "loader_options": {"type": "pflash"}}
-    if (backend := root.find(firmware.EMULATED)) is not None:
-        tpm = {**backend.getparent().attrib, "backend": {"type": "emulator"}}
-        domain["devices"] = {"tpms": [tpm]}
-    if firmware.has_tpm(root):  # for hosts that have not mounted the VM's filesystem
-        domain["uuid"] = root.findtext("uuid")
-    return domain
 
 
 def store_moves(spec: ClusterSpec, root: Element) -> bool:

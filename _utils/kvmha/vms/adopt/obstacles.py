@@ -7,12 +7,13 @@ from collections.abc import Iterator, Mapping
 from kvmha.disks import sources
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms.adopt import desired_firmware
-from kvmha.vms.adopt.desired import Observed, Part, PathFacts, Reach, list_parts, may_be_at
+from kvmha.vms.adopt.desired import Observed, Reach
 from kvmha.vms.domain import desired as domain_desired
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
 from kvmha.vms.domain.format import Element
 from kvmha.vms.domain.identity import identified
+from kvmha.vms.domain.pillar_entry import Part, PathFacts, list_parts, may_be_at
 from kvmha.vms.schema import Vm
 
 _SOURCE = "source/@file | source/@dev | source/@volume | source/@name"

@@ -21,8 +21,9 @@ from kvmha.spec.cluster import ClusterSpec
 from kvmha.storage.lvm import system as lvm
 from kvmha.vms import system_images as images
 from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt.desired import Observed, PathFacts
+from kvmha.vms.adopt.desired import Observed
 from kvmha.vms.domain import format as domain_format
+from kvmha.vms.domain.pillar_entry import PathFacts, may_be_at
 from kvmha.vms.firmware import system as firmware
 from kvmha.vms.libvirt import format_conf, format_virsh
 from kvmha.vms.libvirt.desired import QEMU_CONF
@@ -66,7 +67,7 @@ def xml(runner: Runner, name: str, *, inactive: bool, secrets: bool = False) -> 
 
 def facts(runner: Runner, spec: ClusterSpec, paths: Sequence[str]) -> dict[str, PathFacts]:
     """Return ``paths`` as this node has them. Nobody looks where no part of a domain may be."""
-    return {it: _path(runner, it) if adopt.may_be_at(spec, it) else PathFacts() for it in paths}
+    return {it: _path(runner, it) if may_be_at(spec, it) else PathFacts() for it in paths}
 
 
 def shut_down(

@@ -19,10 +19,10 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.vms import system_stalls as stalls
-from kvmha.vms.adopt.copies import RECORD, Copy, in_use, switched
+from kvmha.vms.adopt.copies import Copy, in_use, switched
 from kvmha.vms.adopt.obstacles import differences
 from kvmha.vms.adopt.system_originals import Originals, set_aside
-from kvmha.vms.adopt.system_pending import DEFINITIONS
+from kvmha.vms.adopt.system_pending import DEFINITIONS, RECORD
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import overlays
 from kvmha.vms.leases import system_virtlockd as virtlockd

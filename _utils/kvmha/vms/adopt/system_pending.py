@@ -10,13 +10,13 @@ from kvmha.core.errors import Refused
 from kvmha.disks.sources import sources
 from kvmha.host import system_homes as homes
 from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.adopt.copies import RECORD
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain.overlays import base_of
 from kvmha.vms.schema import Vm
 
 DEFINITIONS = Path("/etc/libvirt/qemu")
 _SOURCES = "devices/disk[not(readonly)]/source/@*[name()='file' or name()='dev' or name()='volume']"
+RECORD = ".adopting.json"  # in the VM's folder, while its files may be incomplete
 
 
 def problems(spec: ClusterSpec) -> Iterator[str]:

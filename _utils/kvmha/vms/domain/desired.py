@@ -15,7 +15,7 @@ from kvmha.core.memo import derived, recent_per_look
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.disks import sources as disk_sources
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import desired_monitor
 from kvmha.vms.cdrom import desired as cdrom
 from kvmha.vms.domain import defaults as domain_defaults
@@ -75,15 +75,6 @@ def find(spec: ClusterSpec, name: str) -> Vm:
 @derived
 def _by_name(spec: ClusterSpec) -> dict[str, Vm]:
     return {vm.name: vm for vm in spec.vms}
-
-
-def xml_path(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the path of the domain XML of ``vm``, outside libvirt's own folders.
-
-    The resource agent undefines the domain before it creates it, which removes a file below
-    /etc/libvirt/qemu (resource-agents, heartbeat/VirtualDomain).
-    """
-    return f"{spec.folder_of(vm)}/{vm.name}.xml"
 
 
 def serial_log(spec: ClusterSpec, vm: Vm) -> str:

@@ -17,7 +17,7 @@ from kvmha.disks import sources as disk_sources
 from kvmha.host import system as host
 from kvmha.host import system_homes as homes
 from kvmha.host import system_room as room
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.storage import system_answers as answers
 from kvmha.storage.schema import Filesystem
 from kvmha.vms import desired_monitor
@@ -111,13 +111,13 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
 
 def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
     """Raise Refused for a VM without XML that would get empty or outdated disks."""
-    if Path(domain.xml_path(cluster, vm)).exists():
+    if Path(xml_path(cluster, vm)).exists():
         _refuse_two_homes(cluster, vm)
         return
     system_pending.refuse(cluster, vm)
     if catalogues.names(cluster, vm):
         raise Refused(
-            f"{domain.xml_path(cluster, vm)} is missing, and a new one would skip the snapshots",
+            f"{xml_path(cluster, vm)} is missing, and a new one would skip the snapshots",
             hint="restore it: see docs/how-to/snapshots.md#files",
         )
     others = {item.mount: f"filesystem: {item.name}" for item in cluster.storage.filesystems}
@@ -193,7 +193,7 @@ def _is_deferred(minion: Minion, vm: Vm, observed: domain.Observed) -> bool:
 def _change_running(
     runner: Runner, cluster: ClusterSpec, vm: Vm, steps: tuple[domain_live.Step, ...]
 ) -> None:
-    written = domain_format.parse(files.read(domain.xml_path(cluster, vm)) or "")
+    written = domain_format.parse(files.read(xml_path(cluster, vm)) or "")
     if refused := system_live.carry_out(Libvirt(runner), vm.name, written, steps):
         reasons = (f"cannot change {step.part} of {vm.name}: {refused[step]}" for step in refused)
         raise KvmhaError("\n".join(reasons), hint=restart_command(vm.name))
@@ -258,8 +258,8 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
     return domain.Observed(
         mounted=kind,
         folder=Path(folder).is_dir(),
-        xml=places.read_xml(domain.xml_path(cluster, vm)),
-        is_open=files.is_open(domain.xml_path(cluster, vm)),
+        xml=places.read_xml(xml_path(cluster, vm)),
+        is_open=files.is_open(xml_path(cluster, vm)),
         monitor=files.read(desired_monitor.path(cluster, vm)) if vm.monitor else None,
         images={file: image for file, image in disk_images.items() if image is not None},
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
@@ -330,7 +330,7 @@ def _write_vm(
         text = by_hand.with_installer(cluster, vm, text, minion.fetch)
     advice = by_hand.prepare(runner, cluster, vm, observed, text)
     if (text != observed.xml or observed.is_open) and not _is_deferred(minion, vm, observed):
-        files.write(domain.xml_path(cluster, vm), text, mode=0o600)
+        files.write(xml_path(cluster, vm), text, mode=0o600)
     if inserts:
         vm_disks.note_install(cluster, vm, domain_disks.FINISHED)
     if desired_monitor.changes(cluster, vm, observed.monitor):

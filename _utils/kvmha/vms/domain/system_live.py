@@ -13,7 +13,7 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.storage import system_answers as answers
 from kvmha.vms import system_disks as vm_disks
 from kvmha.vms import system_places as places
@@ -165,7 +165,7 @@ def _first_missing(
 def _missing(cluster: ClusterSpec, vm: Vm, todo: Live, written: Live) -> str:
     """Return what has to come first: after a failover, the VM has only what its XML says."""
     if written.changes != todo.changes:
-        return f"{domain.xml_path(cluster, vm)} is not updated yet"
+        return f"{xml_path(cluster, vm)} is not updated yet"
     plugged = {step.change.new for step in todo.steps if step.verb == ATTACH}
     volumes = plugged & {f"/dev/{disk.volume}" for disk in vm.disks if disk.volume}
     return next((f"{path} is not active here" for path in volumes if not Path(path).exists()), "")
@@ -201,7 +201,7 @@ def _outcome(step: Step, refused: Mapping[Step, str]) -> Change:
 def _desired(cluster: ClusterSpec, vm: Vm, *, planned: bool) -> domain_format.Element | None:
     if filesystem := cluster.filesystem_of(vm):
         answers.before_reading(cluster, filesystem)
-    text = places.read_xml(domain.xml_path(cluster, vm))
+    text = places.read_xml(xml_path(cluster, vm))
     if text is not None and planned:
         placed = places.as_placed(cluster, vm)
         text = domain.desired_xml(cluster, placed, domain.Observed(xml=text)) or text

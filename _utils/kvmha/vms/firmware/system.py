@@ -15,6 +15,7 @@ from kvmha.core.plan import DEPLOY, Plan
 from kvmha.core.runner import Runner
 from kvmha.host import system as host
 from kvmha.resources.agents.virtual_domain import SCRIPT
+from kvmha.spec import cluster
 from kvmha.spec.cluster import ClusterSpec
 from kvmha.vms import system_claims as claims
 from kvmha.vms import system_names as names
@@ -44,9 +45,9 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
             continue
         root = _written(spec, vm)
         if root is None:
-            _agent(runner, domain.xml_path(spec, vm), "link-tpm", state.tpm)
+            _agent(runner, cluster.xml_path(spec, vm), "link-tpm", state.tpm)
         elif domain_format.render(root) == domain_format.render(in_folder(root, spec, vm)):
-            keep(runner, domain.xml_path(spec, vm))
+            keep(runner, cluster.xml_path(spec, vm))
         else:
             text = f"cannot move the UEFI or TPM state of {vm.name}: its XML is not updated yet"
             raise KvmhaError(text, hint=DEPLOY)
@@ -62,7 +63,7 @@ def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, root: domain_format.Eleme
     if desired.wanted(spec, vm, root) != desired.Wanted():
         with tempfile.TemporaryDirectory() as folder:
             files.write(f"{folder}/domain.xml", domain_format.render(root), mode=0o600)
-            _agent(runner, domain.xml_path(spec, vm), "prepare-state", f"{folder}/domain.xml")
+            _agent(runner, cluster.xml_path(spec, vm), "prepare-state", f"{folder}/domain.xml")
 
 
 def has_local_tpm(root: domain_format.Element) -> bool:
@@ -115,13 +116,13 @@ def _is_refused(spec: ClusterSpec, vm: Vm) -> bool:
 def _written(spec: ClusterSpec, vm: Vm) -> domain_format.Element | None:
     """Return the domain XML in the folder of ``vm``; None without one, or without a mount."""
     text = _text(spec, vm)
-    return None if text is None else domain_format.parse(text, where=domain.xml_path(spec, vm))
+    return None if text is None else domain_format.parse(text, where=cluster.xml_path(spec, vm))
 
 
 def _text(spec: ClusterSpec, vm: Vm) -> str | None:
     filesystem = spec.filesystem_of(vm)
     is_mounted = filesystem and host.type_at(filesystem.mount)
-    return read_xml(domain.xml_path(spec, vm)) if is_mounted else None
+    return read_xml(cluster.xml_path(spec, vm)) if is_mounted else None
 
 
 def _observe(folder: str, name: str, state: desired.Wanted, *, has_xml: bool) -> desired.Observed:

@@ -8,11 +8,10 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.memo import once_per_look
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms import system_images as images
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.schema import Vm
 from kvmha.vms.snapshots.format_catalogue import Catalogue, Usage
 

@@ -13,10 +13,9 @@ from kvmha.core.runner import Runner
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pacemaker.cib import document as cib
 from kvmha.resources import retries
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.spec.cluster import ClusterSpec, xml_path
 from kvmha.vms.domain import format as domain_format
 from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import xml_path
 from kvmha.vms.domain.format import Element
 from kvmha.vms.firmware.desired_xml import store_path
 from kvmha.vms.firmware.system_state import FirmwareState

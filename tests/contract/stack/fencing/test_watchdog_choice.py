@@ -15,6 +15,7 @@ from kvmha.fencing import system_watchdog as watchdog
 from kvmha.fencing import system_watchdog_reset as watchdog_reset
 from kvmha.fencing.desired_watchdog import RULE_FILE
 from kvmha.host import format_sysconfig as sysconfig
+from kvmha.host.system_restarts import outstanding
 from kvmha.operations.rolling_restart import system_node as system_restart
 from kvmha.pillar import load
 from tests.contract.stack.fencing.test_sbd_node import CONFIG, Node
@@ -132,7 +133,7 @@ def test_a_running_node_needs_a_restart_only_if_it_feeds_another_watchdog(
     monkeypatch.setattr(
         system_restart.started_with, "variables", lambda _: desired_sbd.settings(spec)
     )
-    changes = system_restart.outstanding(server, spec, tmp_path)
+    changes = outstanding(server, spec, tmp_path)
     assert [(change.old, change.new) for change in changes] == [("/dev/watchdog", LINK)] * restarts
 
 

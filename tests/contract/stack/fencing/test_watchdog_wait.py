@@ -9,7 +9,7 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.fencing import desired_sbd as sbd
 from kvmha.fencing import system_watchdog_wait as watchdog_wait
-from kvmha.operations.rolling_restart import system_node as restart
+from kvmha.host.system_restarts import outstanding
 from kvmha.pacemaker import system as pacemaker
 from kvmha.pillar import load
 from tests.support.real.cluster_of_one import CIB, Inside, started
@@ -28,7 +28,7 @@ def test_only_what_a_running_cluster_has_not_read_takes_a_restart(example):
     spec = load(example("diskless"))
     running = sbd.settings(spec) | {"SBD_WATCHDOG_TIMEOUT": "35"}
     with started(first="".join(f"export {key}={value}\n" for key, value in running.items())) as pid:
-        changes = restart.outstanding(Inside(pid), spec, Path(f"/proc/{pid}/root"))
+        changes = outstanding(Inside(pid), spec, Path(f"/proc/{pid}/root"))
     assert [change.text() for change in changes] == [
         "~ running:SBD_WATCHDOG_TIMEOUT: 35 -> 15  [cluster_stop]"
     ]

@@ -20,14 +20,14 @@ from kvmha.core.runner import Runner
 from kvmha.host import desired_runtime, platforms, system_runtime
 from kvmha.host.desired_runtime import LAUNCHER, LIBRARY
 from kvmha.monitoring import desired as metrics
-from kvmha.monitoring import system as monitoring
+from kvmha.monitoring.system_timer import plan
 from kvmha.notifications import system as notifications
 from kvmha.notifications.desired import SERVICE, UNIT, WATCHER, Settings
 from kvmha.notifications.schema import Notifications
 from kvmha.observing.facts.system_services import failed_units
 from kvmha.operations.node_removal.system_node import remove_own_services
 from kvmha.pillar import load
-from kvmha.vm_backup import system_timer as backups
+from kvmha.vm_backup import system_install
 from tests.contract.stack.monitoring.test_desired import Node
 
 NOBODY = Settings("alpha", "ha-host1", Notifications(), {})
@@ -63,10 +63,10 @@ def deploy_all(node, example):
     here = NodeContext(node, writer.spec, "ha-host1")
 
     def apply():
-        if first := backups.plan(here, document, node.root):
-            backups.apply(here, document, first, node.root)
-        if second := monitoring.plan(node, writer, node.root):
-            monitoring.apply(node, writer, second, node.root)
+        if first := system_install.plan(here, document, node.root):
+            system_install.apply(here, document, first, node.root)
+        if second := plan(node, writer, node.root):
+            apply(node, writer, second, node.root)
         if third := notifications.plan(node, NOBODY, node.root):
             deploy(node)
         return any((first, second, third))

@@ -13,7 +13,7 @@ import pytest
 from kvmha.core.runner import Result, Runner
 from kvmha.host import platforms, system_runtime
 from kvmha.monitoring import desired as build
-from kvmha.monitoring import system as monitoring
+from kvmha.monitoring.system_timer import apply, plan
 from kvmha.pillar import load
 
 FIGURES = "var/lib/prometheus/node-exporter/kvmha.prom"
@@ -78,16 +78,16 @@ def here(example, changed):
 
 def applied(node, here):
     """Apply what is planned; return the addresses. Nothing is left, and nothing ran for that."""
-    todo = monitoring.plan(node, here, node.root)
-    monitoring.apply(node, here, todo, node.root)
+    todo = plan(node, here, node.root)
+    apply(node, here, todo, node.root)
     ran = len(node.ran)
-    assert not monitoring.plan(node, here, node.root), monitoring.plan(node, here, node.root).text()
+    assert not plan(node, here, node.root), plan(node, here, node.root).text()
     assert all(argv[1] == "show" for argv in node.ran[ran:])
     return [change.address for change in todo.changes]
 
 
 def test_a_plan_changes_nothing(node, here):
-    todo = monitoring.plan(node, here(metrics=True), node.root)
+    todo = plan(node, here(metrics=True), node.root)
     assert len(todo.changes) == 9  # six files; the check; the timer is enabled and started
     assert list(node.root.iterdir()) == [] and node.active == set()
 

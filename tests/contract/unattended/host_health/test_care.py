@@ -21,7 +21,8 @@ from kvmha.core.wait import eventually
 from kvmha.host.system_processes import link, processes
 from kvmha.host_health import system_daemons as daemons
 from kvmha.host_health import system_disks as disks
-from kvmha.host_health.system import Care, present_faults
+from kvmha.host_health.system import present_faults
+from kvmha.notifications.system_care import Care
 from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
 from kvmha.vms.leases import system_virtlockd as virtlockd
 from kvmha.vms.libvirt.system_blocks import Blocks

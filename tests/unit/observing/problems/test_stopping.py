@@ -4,8 +4,9 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
+from kvmha.fencing.desired_watchdog import reset
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.problems.stopping import reset, resets
+from kvmha.observing.problems.stopping import resets
 from kvmha.operations.maintenance import system_services
 from kvmha.operations.node_removal import system_node as removal
 from kvmha.operations.rolling_restart import system_node as rolling_restart

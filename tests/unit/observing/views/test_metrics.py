@@ -11,7 +11,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.host import platforms
 from kvmha.host.desired_packages import packages_for
 from kvmha.monitoring import desired as monitoring
-from kvmha.monitoring import system as tool
+from kvmha.monitoring.system_timer import plan
 from kvmha.observing.views import format_prometheus as prometheus
 from kvmha.observing.views import metrics
 from kvmha.observing.views.format_prometheus import Metric, Sample
@@ -165,7 +165,7 @@ def node(example, changed):
 
 
 def test_off_is_nothing_at_all(node, tmp_path):
-    todo = tool.plan(NoPrograms(), node(None), tmp_path)
+    todo = plan(NoPrograms(), node(None), tmp_path)
     assert not todo and todo.notes == ()
 
 

@@ -7,10 +7,9 @@ from dataclasses import replace
 import pytest
 
 from kvmha.calls import system_node_calls as node_calls
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.errors import KvmhaError, Refused, refuse_options
 from kvmha.corosync import system_qdevice as certutil
 from kvmha.deployment import system_qdevice as qdevice
-from kvmha.salt_adapter.modules import refuse_options
 from kvmha.salt_adapter.system_salt_master import Master
 
 PEM = "-----BEGIN CERTIFICATE-----\nqnetd\n"

@@ -22,7 +22,8 @@ from kvmha.history.system_store import Batch, Store
 from kvmha.notifications.desired import SETTINGS, Settings
 from kvmha.notifications.format_message import Message
 from kvmha.notifications.schema import Notifications
-from kvmha.notifications.system_history import MESSAGES, Keeper, read
+from kvmha.notifications.system_history import MESSAGES, read
+from kvmha.notifications.system_keeper import Keeper
 from kvmha.vms import system_lock as lock
 from kvmha.vms.tasks import system as tasks
 from tests.conftest import ROOT

@@ -26,13 +26,15 @@ from kvmha.observing.problems.checks import problems
 from kvmha.observing.problems.status import combined
 from kvmha.observing.views import metrics, text
 from kvmha.pillar import load
+from kvmha.spec.cluster import xml_path
 from kvmha.storage import system_answers
-from kvmha.vm_backup import schedule, system_due, system_probe, system_timer
+from kvmha.vm_backup import schedule, system_due, system_install, system_probe, system_timer
 from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
 from kvmha.vm_backup.store import system as system_store
+from kvmha.vm_backup.system_install import apply, plan
 from kvmha.vm_backup.take import system_stopped
 from kvmha.vms import system_backup_state
-from kvmha.vms.domain.desired import Observed, desired_xml, xml_path
+from kvmha.vms.domain.desired import Observed, desired_xml
 from kvmha.vms.system_lock import holder, vm_lock
 from kvmha.vms.tasks.system import Cancelled, running
 from tests.support.observed import observed
@@ -258,10 +260,10 @@ def test_the_probe_of_a_standin_nas(here, monkeypatch, tmp_path, fault, words):
 
 
 def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, tmp_path):
-    monkeypatch.setattr(system_timer.timer, "plan", lambda *_: system_timer.Plan())
+    monkeypatch.setattr(system_install.timer, "plan", lambda *_: system_install.Plan())
     (tmp_path / "nas").rmdir()
     words = f"cannot write backups: {tmp_path}/nas does not exist"
-    assert system_timer.plan(here, {}, tmp_path).advice == (f"ha-host1 {words}",)
+    assert plan(here, {}, tmp_path).advice == (f"ha-host1 {words}",)
     assert not system_backup_state.directory_error(tmp_path), "that pillar is not deployed"
     system_timer.Dispatcher(lambda: here, tmp_path).run()
     error = system_backup_state.directory_error(tmp_path)
@@ -271,21 +273,21 @@ def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, 
     seen = metrics.Observed("ha-host1", backups_error=error)
     assert 'kvmha_backup_directory_ok{cluster="gamma"} 0' in monitoring.render(here.cluster, seen)
     (tmp_path / "nas").mkdir()
-    todo = system_timer.plan(here, {}, tmp_path)
+    todo = plan(here, {}, tmp_path)
     assert not todo.advice
     assert system_backup_state.directory_error(tmp_path)
-    monkeypatch.setattr(system_timer.timer, "apply", Mock())
-    system_timer.apply(here, {}, todo, tmp_path)
+    monkeypatch.setattr(system_install.timer, "apply", Mock())
+    apply(here, {}, todo, tmp_path)
     assert not system_backup_state.directory_error(tmp_path)
 
 
 def test_without_backups_the_timer_costs_no_program_and_is_removed(example, tmp_path):
     here = NodeContext(Runner(), load(example("three_node")), "ha-host1")
-    assert not system_timer.plan(here, {}, tmp_path)
+    assert not plan(here, {}, tmp_path)
     config = Path(f"{tmp_path}{system_timer.TIMER.config}")
     config.parent.mkdir(parents=True)
     config.touch()
-    assert system_timer.plan(here, {}, tmp_path).text().startswith("- file:/etc/kvmha/vm-backups")
+    assert plan(here, {}, tmp_path).text().startswith("- file:/etc/kvmha/vm-backups")
     assert here.runner.started == 0
 
 

@@ -12,9 +12,9 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.host import system_room as room
 from kvmha.pillar import load
-from kvmha.vms.adopt.copies import RECORD
 from kvmha.vms.adopt.system_copy import Transfer
 from kvmha.vms.adopt.system_originals import Originals
+from kvmha.vms.adopt.system_pending import RECORD
 from kvmha.vms.domain import format as domain
 from kvmha.vms.libvirt.system_blocks import Blocks
 from kvmha.vms.tasks import system as tasks

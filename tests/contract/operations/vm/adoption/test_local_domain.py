@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvmha.core.runner import Runner
 from kvmha.pillar import load
 from kvmha.vms.adopt import system as adoption
-from kvmha.vms.adopt.desired import PathFacts
+from kvmha.vms.domain.pillar_entry import PathFacts
 
 
 def test_only_files_and_devices_where_disks_may_be_are_told(tmp_path, example, changed):

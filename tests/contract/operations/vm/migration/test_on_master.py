@@ -17,7 +17,8 @@ from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.jobs.run_record import Deployment, Move, Run
+from kvmha.deployment.decisions import Deployment, Move, decisions
+from kvmha.jobs.run_record import Run
 from kvmha.jobs.system_nodes import Nodes
 from kvmha.migration import system_host, system_node
 from kvmha.migration import system_master as master_migration
@@ -207,7 +208,7 @@ def test_only_a_move_in_its_plan_stops_a_deployment(cluster):
     assert "disk.raw is not on shared storage" in master_migration.check_deployment(moving)[0]
     held = cluster.master(moves=[TO_SECOND])
     assert master_migration.hold_failing(held) == []
-    assert held.run.deployment.targets == {"vm-web1": ""}
+    assert decisions(held.run).targets == {"vm-web1": ""}
     assert "disk.raw is not on shared storage" in master_migration.check_deployment(held)[0]
     cluster.pillar["vms"][0]["migrate"] = False
     assert master_migration.check_deployment(moving) == []

@@ -11,6 +11,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
 from kvmha.pillar import load
+from kvmha.spec.cluster import xml_path
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import desired_xml as domain_codec
 from kvmha.vms.domain import format as domain
@@ -127,7 +128,7 @@ def started_guest(pillar, libvirt):
     folder.mkdir(parents=True)
     (folder / "disk0.raw").write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
     (folder / "more.raw").write_bytes(bytes(1024**2))
-    path = Path(build.xml_path(spec, spec.vms[0]))
+    path = Path(xml_path(spec, spec.vms[0]))
     path.write_text(build.desired_xml(spec, spec.vms[0], build.Observed()))
     virsh(libvirt, "create", str(path))
 

@@ -13,6 +13,7 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.pillar import load
+from kvmha.spec.cluster import xml_path
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
@@ -108,9 +109,9 @@ def test_the_guest_runs_under_a_real_libvirtd_and_stops_when_told(spec, libvirt)
     folder.mkdir(parents=True)
     disk = folder / "disk0.raw"
     disk.write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
-    Path(build.xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
+    Path(xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
 
-    virsh(libvirt, "create", build.xml_path(spec, vm))
+    virsh(libvirt, "create", xml_path(spec, vm))
     eventually(lambda: is_below(disk, 2), timeout=120, interval=0.2)
     running = libvirt.domains()["web1"]
     assert (running.state, running.active) == ("running", True)

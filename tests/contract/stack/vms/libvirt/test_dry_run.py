@@ -26,6 +26,7 @@ from kvmha.migration.system_master_starts import failing_failovers
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.vm_snapshot import system_node as snapshots
 from kvmha.pillar import load
+from kvmha.spec.cluster import xml_path
 from kvmha.storage import system_answers
 from kvmha.vm_backup.restore import system_node as restore
 from kvmha.vm_backup.restore.system_survey import Request
@@ -321,7 +322,7 @@ def test_of_300_vms_only_a_changed_one_costs_a_call(site, tmp_path):
         vm |= {"type": "qemu", "disks": []}
     for vm in (spec := load(data)).vms:
         xml = desired.desired_xml(spec, vm, desired.Observed())
-        files.write(desired.xml_path(spec, vm), xml, mode=0o600)
+        files.write(xml_path(spec, vm), xml, mode=0o600)
 
     def changed_and_programs():
         spec = load(data)

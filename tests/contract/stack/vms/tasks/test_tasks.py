@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.calls import system_node_calls as node_calls
+from kvmha.calls.system_node_calls import at_work
 from kvmha.core import runner
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
@@ -21,7 +22,6 @@ from kvmha.core.wait import eventually
 from kvmha.operations.vm_snapshot import system_node as vm_snapshot
 from kvmha.operations.vm_tasks import system_node as node
 from kvmha.pillar import load
-from kvmha.salt_adapter.modules import at_work
 from kvmha.vms import system_lock as lock
 from kvmha.vms.tasks import system as tasks
 from kvmha.vms.tasks.record import BACKUP, IMPORT, MERGE, PROOF, RESTORE

@@ -17,6 +17,7 @@ from kvmha.vms.adopt.obstacles import of_parts
 from kvmha.vms.domain import desired as build
 from kvmha.vms.domain import format as domain
 from kvmha.vms.domain import merge as domain_merge
+from kvmha.vms.domain.pillar_entry import PathFacts, snippet
 from kvmha.vms.format_image import Image
 from tests.conftest import ROOT
 
@@ -92,7 +93,7 @@ def test_a_single_mount_needs_the_file_on_one_node_and_an_empty_drive_needs_none
     pillar["storage"]["filesystems"].append(single)
     reach = {"ha-host2": adopt.Reach({})}
     assert len([*of_parts(load(pillar), root, reach)]) == 1
-    reach[HOST] = adopt.Reach({"/srv/one/old1/vda.qcow2": adopt.PathFacts(there=True)})
+    reach[HOST] = adopt.Reach({"/srv/one/old1/vda.qcow2": PathFacts(there=True)})
     assert [*of_parts(load(pillar), root, reach)] == []
 
 
@@ -128,7 +129,7 @@ def test_after_an_adoption_the_pillar_wants_nothing_more(example):
     reach = serialize.load(dict[str, adopt.Reach], recorded["reach"])
     root = domain.parse((case / "domain.xml").read_text())
     pillar = example("lab")
-    item = adopt.snippet(load(pillar), "old1", root, HOST, reach[HOST].paths)
+    item = snippet(load(pillar), "old1", root, HOST, reach[HOST].paths)
     spec = load(pillar | {"vms": [*pillar["vms"], item]})
     vm = build.find(spec, "old1")
     placed = domain.render(domain_merge.merge(root, build.build(spec, vm)))

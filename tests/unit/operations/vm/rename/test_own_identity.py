@@ -19,6 +19,7 @@ from kvmha.pacemaker.cib import document as cib
 from kvmha.pacemaker.cib import merge
 from kvmha.pillar import load
 from kvmha.resources import desired as desired_cib
+from kvmha.spec.cluster import xml_path
 from kvmha.vm_backup.store.system_source import holding
 from kvmha.vms import desired_monitor
 from kvmha.vms import system_claims as claims
@@ -53,7 +54,7 @@ class Site:
     def store(self, entry):
         it = self.load(entry)
         text = desired.desired_xml(*it, desired.Observed())
-        files.write(desired.xml_path(*it), text, mode=0o600)
+        files.write(xml_path(*it), text, mode=0o600)
         if it[1].monitor:
             files.write(desired_monitor.path(*it), desired_monitor.script(*it))
 

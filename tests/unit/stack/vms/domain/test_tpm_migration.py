@@ -10,8 +10,9 @@ from kvmha.pacemaker.cib import merge
 from kvmha.pacemaker.cib.document import EMPTY
 from kvmha.pillar import load
 from kvmha.resources import desired, vms
+from kvmha.spec.cluster import xml_path
 from kvmha.vms.domain import tpm_migration
-from kvmha.vms.domain.desired import complete, xml_path
+from kvmha.vms.domain.desired import complete
 from kvmha.vms.domain.format import render
 from kvmha.vms.domain.hardware import Offer, Swtpm
 from kvmha.vms.libvirt.migration_blockers import shared_tpm

@@ -1,0 +1,37 @@
+"""The watcher's care for this node's history."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+
+from kvmha.core.runner import Runner
+from kvmha.history.system_exchange import Exchange
+from kvmha.history.system_recording import end_killed
+from kvmha.history.system_store import Store
+from kvmha.notifications import system_outbox as outbox
+from kvmha.notifications.system_history import MESSAGES, converted_events
+
+
+class Keeper:
+    """Exchanges the history with the other hosts, and keeps it within its size."""
+
+    def __init__(self, runner: Runner, root: Path) -> None:
+        self._root, self._store = root, Store.of_host(root)
+        self._exchange = Exchange(runner, self._store)
+        self._seen: object = None
+
+    def step(self, asked: float) -> None:
+        """Do that if the logs have grown, or the watcher has ``asked`` Pacemaker again."""
+        seen, before = (asked, self._store.size()), self._seen
+        if seen == before or not (settings := outbox.read_settings(self._root)):
+            return
+        self._seen = seen
+        if asked:
+            self._exchange.step(settings.node, time.monotonic())
+        self._store.create()
+        if converted := list(converted_events(self._root)):
+            Store(self._store.folder).add(*converted)  # never to the spare folder, in memory
+            outbox.discard(self._root, MESSAGES)
+        end_killed(self._store, self._root)
+        self._store.trim()
