@@ -6,11 +6,10 @@ Change a group or a volume from one node only, while Pacemaker runs the locking 
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.storage.lvm import system as lvm
-from kvmha.storage.lvm import system_conf
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.storage.lvm import conf, lvm
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
@@ -29,7 +28,7 @@ def config_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' clvm.config_plan
     """
-    return system_conf.plan_config(load_own(__pillar__, spec)).to_dict()
+    return conf.plan_config(load_own(__pillar__, spec)).to_dict()
 
 
 @user_errors
@@ -49,7 +48,7 @@ def config_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' clvm.config_apply
     """
-    return system_conf.apply_config(load_own(__pillar__, spec), expect).to_dict()
+    return conf.apply_config(load_own(__pillar__, spec), expect).to_dict()
 
 
 @user_errors

@@ -8,19 +8,17 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.compat import system_corosync
-from kvmha.compat.system_adapters import adapters
+from kvmha.compat import corosync as compat_corosync
+from kvmha.compat.adapters import adapters
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync import system_running as running
-from kvmha.pillar import load_own, load_part
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import own_path, user_errors
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import ClusterPart, is_part
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import own_path, user_errors
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import ClusterPart, is_part
+from kvmha.stack.corosync import corosync, node_key, running
+from kvmha.stack.pillar import load_own, load_part
+from kvmha.stack.pillar.document import own_document
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -229,4 +227,4 @@ def _member(spec: Mapping[str, Any] | None) -> ClusterSpec:
     return cluster
 
 
-globals().update(adapters(globals(), system_corosync))
+globals().update(adapters(globals(), compat_corosync))

@@ -6,11 +6,11 @@ Fencing is configured by the modules ``pacemaker`` (part ``fencing``) and ``sbd`
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.fencing import system as fencing
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import is_test, refuse_unconfirmed, user_errors
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import is_test, refuse_unconfirmed, user_errors
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.fencing import fencing
+from kvmha.stack.pillar import load_own
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]

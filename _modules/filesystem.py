@@ -7,12 +7,11 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.storage import system_marks as marks
-from kvmha.storage import system_on_volume as on_volume
-from kvmha.storage.local import system as local
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.storage import marks, on_volume
+from kvmha.stack.storage.local import local
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]

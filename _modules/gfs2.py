@@ -4,11 +4,11 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.storage import system_on_volume as on_volume
-from kvmha.storage.gfs2 import system as gfs2
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.storage import on_volume
+from kvmha.stack.storage.gfs2 import gfs2
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())

@@ -8,15 +8,14 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import platforms
-from kvmha.host import system_services as services
-from kvmha.host.system_services import Unit
-from kvmha.pillar import load_own
-from kvmha.pillar.document import secrets_of
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import system as iscsi
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import platforms, services
+from kvmha.stack.host.services import Unit
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import secrets_of
+from kvmha.stack.storage.iscsi import iscsi
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]

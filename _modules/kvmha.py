@@ -9,38 +9,34 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.compat import layout as compat_layout
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import system as corosync
-from kvmha.deployment.system_layout import node_layout
-from kvmha.fencing.system_start_delay import start_delay
-from kvmha.host import platforms, system_firewall
-from kvmha.host import system as host
-from kvmha.host import system_boot as boot
-from kvmha.host import system_installation as installation
-from kvmha.host import system_services as services
-from kvmha.host.desired_packages import modules, packages_for, refuse_unavailable
-from kvmha.host.system_homes import housed
-from kvmha.host.system_services import Unit
-from kvmha.observing.facts import system_host
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import unless_as_found, user_errors
+from kvmha.jobs.salt_adapter.progress_events import tell
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import BASIC, known
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.facts.system import observe
 from kvmha.observing.problems import gates
-from kvmha.operations.rolling_restart import system_node as restart
-from kvmha.pillar import load_own
-from kvmha.pillar.document import PLANNED, refuse_other_forms
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import unless_as_found, user_errors
-from kvmha.salt_adapter.progress_events import tell
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_dlm as dlm
-from kvmha.storage.system_platform import tolerated
-from kvmha.vms.firmware import desired as firmware
-from kvmha.vms.libvirt import system_daemons as daemons
+from kvmha.observing.readers import host as readers_host
+from kvmha.observing.readers.on_node import observe
+from kvmha.operations.deployment.system_layout import node_layout
+from kvmha.operations.host.rolling_restart import on_node as restart
+from kvmha.stack.corosync import corosync
+from kvmha.stack.fencing.start_delay import start_delay
+from kvmha.stack.host import boot, firewall, host, installation, platforms, services
+from kvmha.stack.host.desired_packages import modules, packages_for, refuse_unavailable
+from kvmha.stack.host.homes import housed
+from kvmha.stack.host.services import Unit
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import PLANNED, refuse_other_forms
+from kvmha.stack.storage import dlm
+from kvmha.stack.storage.platform import tolerated
+from kvmha.stack.vms.firmware import desired as firmware
+from kvmha.stack.vms.libvirt import daemons
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -98,7 +94,7 @@ def disks_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt '*' kvmha.disks_missing
     """
-    return system_host.disks_missing(load_own(__pillar__, spec))
+    return readers_host.disks_missing(load_own(__pillar__, spec))
 
 
 @user_errors
@@ -236,7 +232,7 @@ def firewall_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha.firewall_plan
     """
-    return system_firewall.plan(Runner(), _fitted(spec)).to_dict()
+    return firewall.plan(Runner(), _fitted(spec)).to_dict()
 
 
 @user_errors
@@ -253,8 +249,8 @@ def firewall_apply(spec: dict[str, Any] | None = None, expect: str | None = None
         salt '*' kvmha.firewall_apply
     """
     cluster, runner = _fitted(spec), Runner()
-    plan = system_firewall.plan(runner, cluster)
-    return plan.carry_out(expect, lambda: system_firewall.apply(runner, cluster)).to_dict()
+    plan = firewall.plan(runner, cluster)
+    return plan.carry_out(expect, lambda: firewall.apply(runner, cluster)).to_dict()
 
 
 @user_errors

@@ -1,10 +1,10 @@
-"""Functions of earlier releases: see ``kvmha.compat.system_kvmha_cluster_wide``."""
+"""Functions of earlier releases: see ``kvmha.compat.kvmha_cluster_wide``."""
 
-from kvmha.compat import system_kvmha_cluster_wide
-from kvmha.compat.system_adapters import adapters
-from kvmha.salt_adapter.loading import virtual
+from kvmha.compat import kvmha_cluster_wide
+from kvmha.compat.adapters import adapters
+from kvmha.jobs.salt_adapter.loading import virtual
 
 __virtualname__ = "kvmha_cluster_wide"
 __virtual__ = virtual(globals())
 
-globals().update(adapters(globals(), system_kvmha_cluster_wide))
+globals().update(adapters(globals(), kvmha_cluster_wide))

@@ -1,7 +1,7 @@
-"""Functions of earlier releases: see ``kvmha.compat.system_functions``."""
+"""Functions of earlier releases: see ``kvmha.compat.functions``."""
 
-from kvmha.compat.system_functions import former_functions
-from kvmha.salt_adapter.loading import virtual
+from kvmha.compat.functions import former_functions
+from kvmha.jobs.salt_adapter.loading import virtual
 
 __virtualname__ = "kvmha_drill"
 __virtual__ = virtual(globals(), master_only=True)

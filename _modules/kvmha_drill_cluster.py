@@ -2,12 +2,12 @@
 
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion
-from kvmha.compat import system_kvmha_drill_cluster
-from kvmha.compat.system_adapters import adapters
-from kvmha.drills import system
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import disruptive, user_errors
+from kvmha.compat import kvmha_drill_cluster
+from kvmha.compat.adapters import adapters
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import disruptive, user_errors
+from kvmha.operations.drills import system_orders
+from kvmha.stack.node_calls import Minion
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -25,8 +25,8 @@ def enable_fencing() -> dict[str, Any]:
 
         salt ha-host1 kvmha_drill_cluster.enable_fencing confirm=alpha
     """
-    system.enable_fencing(Minion())
+    system_orders.enable_fencing(Minion())
     return {"fencing": True}
 
 
-globals().update(adapters(globals(), system_kvmha_drill_cluster))
+globals().update(adapters(globals(), kvmha_drill_cluster))

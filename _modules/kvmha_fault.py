@@ -7,15 +7,10 @@ docs/how-to/faults.md.
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.drills.faults import system as faults
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import (
-    disruptive,
-    is_test,
-    refuse_unconfirmed,
-    user_errors,
-)
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import disruptive, is_test, refuse_unconfirmed, user_errors
+from kvmha.operations.drills.faults import faults
+from kvmha.stack.pillar import load_own
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]

@@ -7,19 +7,19 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.garbage import seldom_collected
 from kvmha.core.runner import Runner
-from kvmha.observing.facts.system_incidents import incidents
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import (
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import (
     cluster_name,
     guard,
     is_test,
     refuse_unconfirmed,
     user_errors,
 )
-from kvmha.salt_adapter.progress_events import tell
+from kvmha.jobs.salt_adapter.progress_events import tell
+from kvmha.observing.readers.incidents import incidents
+from kvmha.stack import node_calls
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -37,7 +37,7 @@ def look(name: str, arguments: dict[str, Any] | None = None, spec: str = "") -> 
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_job.look operations.vm_list.system_node.overview
+        salt ha-host1 kvmha_job.look operations.vm.listing.on_node.overview
     """
     with seldom_collected():
         return _answer("look", name, arguments or {}, spec)
@@ -59,7 +59,7 @@ def act(
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_job.act jobs.system_vm_power.start confirm=alpha
+        salt ha-host1 kvmha_job.act stack.vms.vm_power.start confirm=alpha
     """
     return _perform("act", name, arguments or {}, spec, confirm, test=test)
 
@@ -78,7 +78,7 @@ def task(
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_job.task operations.vm_snapshot.system_node.delete confirm=alpha
+        salt ha-host1 kvmha_job.task operations.vm.snapshot.on_node.delete confirm=alpha
     """
     return _perform("task", name, arguments or {}, spec, confirm, test=test)
 
@@ -87,7 +87,7 @@ def _perform(
     entry: str, name: str, arguments: dict[str, Any], spec: str, confirm: str, *, test: bool | None
 ) -> dict[str, Any]:
     """A minion that is no node has no cluster's name, so the step's name confirms its steps."""
-    from kvmha.salt_adapter.system_salt_caller import for_master  # noqa: PLC0415 - ADR 80
+    from kvmha.jobs.salt_adapter.caller import for_master  # noqa: PLC0415 - ADR 80
 
     is_of_any_minion = confirm == name and not node_calls.needs_node(node_calls.marked(entry, name))
     hit = name if is_of_any_minion else cluster_name(globals())

@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.compat import system_kvmha_join
-from kvmha.compat.system_adapters import adapters
-from kvmha.salt_adapter.loading import virtual
+from kvmha.compat import kvmha_join
+from kvmha.compat.adapters import adapters
+from kvmha.jobs.salt_adapter.loading import virtual
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -14,4 +14,4 @@ __salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
 
 
-globals().update(adapters(globals(), system_kvmha_join))
+globals().update(adapters(globals(), kvmha_join))

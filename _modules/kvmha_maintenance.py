@@ -6,13 +6,13 @@
 
 from typing import Any
 
-from kvmha.compat import system_kvmha_maintenance
-from kvmha.compat.system_adapters import adapters
+from kvmha.compat import kvmha_maintenance
+from kvmha.compat.adapters import adapters
 from kvmha.core.runner import Runner
-from kvmha.operations.node_removal import system_node as removal
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.operations.host.removal import on_node as removal
+from kvmha.stack.pillar import load_own
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
@@ -47,4 +47,4 @@ def forget_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
     return removal.as_done(runner, plan).to_dict()
 
 
-globals().update(adapters(globals(), system_kvmha_maintenance))
+globals().update(adapters(globals(), kvmha_maintenance))

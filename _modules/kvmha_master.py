@@ -5,15 +5,15 @@ These functions do not run on nodes. For interactive use, see the ``kvmha`` runn
 
 from typing import Any
 
+from kvmha.compat.functions import former_functions
 from kvmha.compat.layout import of_master
-from kvmha.compat.system_functions import former_functions
 from kvmha.core.errors import KvmhaError
-from kvmha.deployment import sls
-from kvmha.observing.views import system_master_status as status
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.operations.cluster.status import on_master as status
+from kvmha.operations.deployment import sls
+from kvmha.stack.pillar import load_own
 
 __virtualname__ = "kvmha_master"
 __opts__: dict[str, Any]

@@ -6,10 +6,10 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.resources import system_room
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.resources import system_room
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]

@@ -6,14 +6,14 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.host import platforms
-from kvmha.monitoring import system as monitoring
-from kvmha.monitoring import system_timer
-from kvmha.monitoring.desired import Here
-from kvmha.pillar import load
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.host import platforms
+from kvmha.stack.monitoring import metrics_timer
+from kvmha.stack.monitoring.desired import Here
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.document import own_document
+from kvmha.unattended import metrics
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -33,7 +33,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_metrics.plan
     """
-    return system_timer.plan(Runner(), _here(spec)).to_dict()
+    return metrics_timer.plan(Runner(), _here(spec)).to_dict()
 
 
 @user_errors
@@ -50,8 +50,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
         salt '*' kvmha_metrics.apply
     """
     runner, node = Runner(), _here(spec)
-    plan = system_timer.plan(runner, node)
-    return plan.carry_out(expect, lambda: system_timer.apply(runner, node, plan)).to_dict()
+    plan = metrics_timer.plan(runner, node)
+    return plan.carry_out(expect, lambda: metrics_timer.apply(runner, node, plan)).to_dict()
 
 
 @user_errors
@@ -65,7 +65,7 @@ def show(spec: dict[str, Any] | None = None) -> str:
         salt ha-host1 kvmha_metrics.show
     """
     here = _here(spec)
-    return monitoring.render(here.spec, monitoring.observe(Runner(), here.spec, here.settings))
+    return metrics.render(here.spec, metrics.observe(Runner(), here.spec, here.settings))
 
 
 def _here(spec: dict[str, Any] | None) -> Here:

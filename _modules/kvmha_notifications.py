@@ -8,12 +8,12 @@ from typing import Any
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.notifications import system as notifications
-from kvmha.notifications.desired import Settings
-from kvmha.pillar import load_own
-from kvmha.pillar.document import secret_of
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.notifications import notifications
+from kvmha.stack.notifications.desired import Settings
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import secret_of
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]

@@ -7,24 +7,22 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha import __version__
-from kvmha.calls.system_node_calls import Minion
-from kvmha.compat import system_kvmha_observe
-from kvmha.compat.system_adapters import adapters
+from kvmha.compat import kvmha_observe
+from kvmha.compat.adapters import adapters
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.deployment.system_layout import highstate_leader
-from kvmha.first_pillar import system as first_pillar
-from kvmha.host import platforms
-from kvmha.jobs.system_node_plan import (
-    report,
-)
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
-from kvmha.observing.facts.system import observe
-from kvmha.observing.views import system_explain
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.observing.readers.on_node import observe
+from kvmha.operations.cluster.first_pillar import on_node as first_pillar
+from kvmha.operations.cluster.status import on_node
+from kvmha.operations.deployment.system_layout import highstate_leader
+from kvmha.operations.deployment.system_node_plan import report
+from kvmha.stack.host import platforms
+from kvmha.stack.node_calls import Minion
+from kvmha.stack.pillar import load_own
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -185,7 +183,7 @@ def explain(
 
         salt ha-host1 kvmha_observe.explain vm=web1 always=True
     """
-    return system_explain.explained(
+    return on_node.explained(
         Runner(), vm, "" if always else load_own(__pillar__, spec).name_of_minion(__opts__["id"])
     ).as_data()
 
@@ -202,4 +200,4 @@ def _platform() -> platforms.Platform:
     return platforms.for_grains(__grains__)
 
 
-globals().update(adapters(globals(), system_kvmha_observe))
+globals().update(adapters(globals(), kvmha_observe))

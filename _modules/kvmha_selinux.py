@@ -7,10 +7,10 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.vms.libvirt import system_selinux as selinux
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.vms.libvirt import selinux
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())

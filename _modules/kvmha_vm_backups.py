@@ -6,13 +6,13 @@
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.vm_backup import system_install
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.document import own_document
+from kvmha.stack.vm_backup import backup_timer
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -29,7 +29,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_vm_backups.plan
     """
-    return system_install.plan(*_here(spec)).to_dict()
+    return backup_timer.plan(*_here(spec)).to_dict()
 
 
 @user_errors
@@ -46,8 +46,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
         salt '*' kvmha_vm_backups.apply
     """
     here, document = _here(spec)
-    plan = system_install.plan(here, document)
-    return plan.carry_out(expect, lambda: system_install.apply(here, document, plan)).to_dict()
+    plan = backup_timer.plan(here, document)
+    return plan.carry_out(expect, lambda: backup_timer.apply(here, document, plan)).to_dict()
 
 
 def _here(spec: dict[str, Any] | None) -> tuple[NodeContext, Mapping[str, Any]]:

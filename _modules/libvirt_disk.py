@@ -4,25 +4,24 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
-from kvmha.compat import system_libvirt_disk
-from kvmha.compat.system_adapters import adapters
+from kvmha.compat import libvirt_disk
+from kvmha.compat.adapters import adapters
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_rescan as rescan
-from kvmha.host.system_homes import housed
-from kvmha.operations.vm_relocation import system_node as relocation
-from kvmha.operations.vm_relocation import system_plan as relocation_plan
-from kvmha.pillar import load_own
-from kvmha.pillar.document import PLANNED
-from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms import system_seed as seeds
-from kvmha.vms.firmware import system as firmware
-from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.jobs.salt_adapter import progress_events
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.operations.vm.relocation import on_node as relocation
+from kvmha.operations.vm.relocation import plan as relocation_plan
+from kvmha.stack.disks import rescan
+from kvmha.stack.host.homes import housed
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import PLANNED
+from kvmha.stack.vms import running_disks, seeds
+from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.libvirt.blocks import Blocks
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -136,4 +135,4 @@ def _plan(spec: dict[str, Any] | None) -> Plan:
     return Plan.joined([firmware.plan(cluster), *disks, seeds.plan(cluster)])
 
 
-globals().update(adapters(globals(), system_libvirt_disk))
+globals().update(adapters(globals(), libvirt_disk))

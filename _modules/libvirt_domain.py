@@ -16,26 +16,25 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import REFERENCE
-from kvmha.host.system_homes import housed
-from kvmha.pillar import load_own
-from kvmha.pillar.document import PLANNED, own_document, secret_of, with_passwords
-from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import own_path, unless_as_found, user_errors
-from kvmha.salt_adapter.system_salt_images import Downloads, not_found
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import desired_xml, system_live, system_offers
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import system as domain_system
-from kvmha.vms.domain.system_contents import Minion
-from kvmha.vms.libvirt import desired as libvirt_desired
-from kvmha.vms.libvirt import system_daemons as daemons
-from kvmha.vms.libvirt import system_selinux as selinux
-from kvmha.vms.libvirt.system import Host, apply_host, observe_host
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_running_disks import any_runs
-from kvmha.vms.usage import system as usage
+from kvmha.jobs.salt_adapter import progress_events
+from kvmha.jobs.salt_adapter.images import Downloads, not_found
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import own_path, unless_as_found, user_errors
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import PLANNED, own_document, secret_of, with_passwords
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import desired_xml, system_live, system_offers
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import system_definition as domain_system
+from kvmha.stack.vms.domain.system_contents import Minion
+from kvmha.stack.vms.libvirt import daemons, selinux
+from kvmha.stack.vms.libvirt import desired as libvirt_desired
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.configuration import Host, apply_host, observe_host
+from kvmha.stack.vms.running_disks import any_runs
+from kvmha.stack.vms.usage import usage
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]

@@ -8,18 +8,17 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.compat import system_libvirt_migration
-from kvmha.compat.system_adapters import adapters
+from kvmha.compat import libvirt_migration
+from kvmha.compat.adapters import adapters
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired_migration
-from kvmha.vms.libvirt import system_migration as migration
-from kvmha.vms.libvirt.system_openssh import Ssh
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pillar import load_own
+from kvmha.stack.vms.libvirt import desired_migration, migration
+from kvmha.stack.vms.libvirt.openssh import Ssh
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -139,4 +138,4 @@ def _ssh(cluster: ClusterSpec) -> Ssh:
     return Ssh(Runner(), cluster.libvirt.migration.user)
 
 
-globals().update(adapters(globals(), system_libvirt_migration))
+globals().update(adapters(globals(), libvirt_migration))

@@ -7,12 +7,12 @@ has not started yet, its systemd sockets are started.
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.vms.libvirt import desired_objects
-from kvmha.vms.libvirt import system_objects as libvirt_objects
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.vms.libvirt import desired_objects
+from kvmha.stack.vms.libvirt import objects as libvirt_objects
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]

@@ -6,13 +6,13 @@ For a cluster without Pacemaker, ``spec`` contains only ``cluster``, ``nodes`` a
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.host import platforms
-from kvmha.pillar import load_storage
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.spec.storage_part import HasStorage
-from kvmha.storage.ocfs2 import system_o2cb
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.host import platforms
+from kvmha.stack.pillar import load_storage
+from kvmha.stack.pillar.document import own_document
+from kvmha.stack.storage.ocfs2 import o2cb
 
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -34,7 +34,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' o2cb.plan
     """
-    return system_o2cb.plan_files(Runner(), _load(spec), _config()).to_dict()
+    return o2cb.plan_files(Runner(), _load(spec), _config()).to_dict()
 
 
 @user_errors
@@ -53,7 +53,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' o2cb.apply
     """
-    return system_o2cb.apply_files(Runner(), _load(spec), _config(), expect).to_dict()
+    return o2cb.apply_files(Runner(), _load(spec), _config(), expect).to_dict()
 
 
 @user_errors
@@ -72,7 +72,7 @@ def online_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' o2cb.online_plan
     """
-    return system_o2cb.plan_online(Runner(), _load(spec)).to_dict()
+    return o2cb.plan_online(Runner(), _load(spec)).to_dict()
 
 
 @user_errors
@@ -89,7 +89,7 @@ def online_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' o2cb.online_apply
     """
-    return system_o2cb.apply_online(Runner(), _load(spec), expect).to_dict()
+    return o2cb.apply_online(Runner(), _load(spec), expect).to_dict()
 
 
 @user_errors
@@ -107,7 +107,7 @@ def absent_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host3 o2cb.absent_plan
     """
-    return system_o2cb.plan_absent(Runner(), _load(spec), _config()).to_dict()
+    return o2cb.plan_absent(Runner(), _load(spec), _config()).to_dict()
 
 
 @user_errors
@@ -124,7 +124,7 @@ def absent_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt ha-host3 o2cb.absent_apply
     """
-    return system_o2cb.apply_absent(Runner(), _load(spec), _config(), expect).to_dict()
+    return o2cb.apply_absent(Runner(), _load(spec), _config(), expect).to_dict()
 
 
 @user_errors
@@ -139,7 +139,7 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' o2cb.status
     """
-    return system_o2cb.status(Runner(), _load(spec))
+    return o2cb.status(Runner(), _load(spec))
 
 
 def _config() -> str:

@@ -8,15 +8,14 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import platforms
-from kvmha.pillar import load_storage
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import system_on_volume as on_volume
-from kvmha.storage.ocfs2 import system as ocfs2
-from kvmha.storage.ocfs2 import system_mounts as mounts
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.host import platforms
+from kvmha.stack.pillar import load_storage
+from kvmha.stack.pillar.document import own_document
+from kvmha.stack.storage import on_volume
+from kvmha.stack.storage.ocfs2 import mounts, ocfs2
 
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]

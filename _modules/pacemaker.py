@@ -16,25 +16,25 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import milliseconds
-from kvmha.deployment import system_desired_cib as desired_cib
-from kvmha.deployment import system_waiting
-from kvmha.fencing import system_fencer as fencers
-from kvmha.fencing.system_guard import refuse_unsafe
-from kvmha.host import platforms
-from kvmha.jobs.system_cluster_cib import of_cluster
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load, load_own
-from kvmha.pillar.document import PLANNED, own_document, secrets_of
-from kvmha.resources import system as resources
-from kvmha.resources import system as resources_system
-from kvmha.resources import system_removal as removal
-from kvmha.resources.agents import system_switch
-from kvmha.resources.system_retries import status_and_limits
-from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import allowance, disruptive, own_path, user_errors
-from kvmha.spec import timeouts
-from kvmha.spec.part import is_part
+from kvmha.jobs.cluster_cib import of_cluster
+from kvmha.jobs.salt_adapter import progress_events
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import allowance, disruptive, own_path, user_errors
+from kvmha.model import timeouts
+from kvmha.model.part import is_part
+from kvmha.operations.deployment import system_desired_cib as desired_cib
+from kvmha.operations.deployment import system_waiting
+from kvmha.stack.fencing import fencer
+from kvmha.stack.fencing.guard import refuse_unsafe
+from kvmha.stack.host import platforms
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_own
+from kvmha.stack.pillar.document import PLANNED, own_document, secrets_of
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import system_removal as removal
+from kvmha.stack.resources.agents import system_switch
+from kvmha.stack.resources.system_retries import status_and_limits
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -344,7 +344,7 @@ def fence(node: str, timeout: int = 300) -> float:
 
         salt ha-host1 pacemaker.fence ha-host2 confirm=ha-host2
     """
-    return fencers.fence(Runner(), node, timeout)
+    return fencer.fence(Runner(), node, timeout)
 
 
 @user_errors
@@ -361,7 +361,7 @@ def fencing_answers(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         salt ha-host1 pacemaker.fencing_answers
     """
     names = [node.name for node in load_own(__pillar__, spec).nodes]
-    return fencers.answers(Runner(), names)
+    return fencer.answers(Runner(), names)
 
 
 def _progress(line: str) -> None:

@@ -3,14 +3,12 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.fencing import system_guard, system_sbd
-from kvmha.fencing import system_watchdog_reset as watchdog_reset
-from kvmha.host import platforms
-from kvmha.host import system as host
-from kvmha.pillar import load_own
-from kvmha.pillar.document import PLANNED
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import disruptive, unless_as_found, user_errors
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import disruptive, unless_as_found, user_errors
+from kvmha.stack.fencing import guard, sbd, watchdog_reset
+from kvmha.stack.host import host, platforms
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import PLANNED
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -39,7 +37,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' sbd.plan
     """
-    return system_sbd.plan_node(Runner(), load_own(__pillar__, spec), _config()).to_dict()
+    return sbd.plan_node(Runner(), load_own(__pillar__, spec), _config()).to_dict()
 
 
 @user_errors
@@ -60,8 +58,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
     """
     cluster = load_own(__pillar__, spec)
     if PLANNED not in __pillar__:
-        system_guard.refuse_other_disks(cluster, _config())
-    return system_sbd.apply_node(Runner(), cluster, _config(), expect).to_dict()
+        guard.refuse_other_disks(cluster, _config())
+    return sbd.apply_node(Runner(), cluster, _config(), expect).to_dict()
 
 
 @user_errors
@@ -82,7 +80,7 @@ def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 sbd.device_plan
     """
-    return system_sbd.plan_devices(Runner(), load_own(__pillar__, spec)).to_dict()
+    return sbd.plan_devices(Runner(), load_own(__pillar__, spec)).to_dict()
 
 
 @user_errors
@@ -101,7 +99,7 @@ def device_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt ha-host1 sbd.device_apply
     """
-    return system_sbd.apply_devices(Runner(), load_own(__pillar__, spec), expect).to_dict()
+    return sbd.apply_devices(Runner(), load_own(__pillar__, spec), expect).to_dict()
 
 
 @user_errors
@@ -118,7 +116,7 @@ def header_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt ha-host2 sbd.header_missing
     """
-    return [] if host.was_node() else system_sbd.unprepared(load_own(__pillar__, spec))
+    return [] if host.was_node() else sbd.unprepared(load_own(__pillar__, spec))
 
 
 @user_errors
@@ -137,7 +135,7 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 sbd.status
     """
-    return system_sbd.status(Runner(), load_own(__pillar__, spec))
+    return sbd.status(Runner(), load_own(__pillar__, spec))
 
 
 @user_errors
@@ -161,7 +159,7 @@ def test(node: str, spec: dict[str, Any] | None = None) -> dict[str, str]:
 
         salt ha-host1 sbd.test ha-host2 confirm=ha-host2
     """
-    return system_sbd.test(Runner(), load_own(__pillar__, spec), node)
+    return sbd.test(Runner(), load_own(__pillar__, spec), node)
 
 
 @user_errors

@@ -3,11 +3,11 @@
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import user_errors
-from kvmha.vms.leases import system as leases
-from kvmha.vms.libvirt import system_daemons as daemons
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load_own
+from kvmha.stack.vms.leases import leases
+from kvmha.stack.vms.libvirt import daemons
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]

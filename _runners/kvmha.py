@@ -18,13 +18,12 @@ import kvmha
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
-from kvmha.jobs import attendant, progress
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_salt_run import answer_of, master_of, view, with_file
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
-from kvmha.salt_adapter.progress_events import heard
+from kvmha.jobs import attendant, lock, progress
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, own_path, typed
+from kvmha.jobs.salt_adapter.progress_events import heard
+from kvmha.jobs.salt_run import answer_of, master_of, view, with_file
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -58,8 +57,8 @@ def deploy(
         salt-run kvmha.deploy test=True --out=json
         salt-run kvmha.deploy allow='{resource_restart: [db1]}'
     """
-    from kvmha.compat.system_salt_master import as_report, plan_with_places
-    from kvmha.deployment import report as deployment_report
+    from kvmha.compat.on_master import as_report, plan_with_places
+    from kvmha.operations.deployment import report as deployment_report
 
     began = time.monotonic()
     if test and is_for_people(__opts__, "deploy"):
@@ -69,7 +68,7 @@ def deploy(
         report = as_report(answer, time.monotonic() - began, salt_version)
         return exit_status(__context__, report["result"]) | report
     if attendant.current().can_be_asked:
-        from kvmha.deployment.system_question import ask
+        from kvmha.operations.deployment.system_question import ask
 
         answer = answer_of(__opts__, ask, pillar, minion, allow=allow, details=details)
         allow = answer.pop("allow", allow)
@@ -117,7 +116,7 @@ def plan(
 
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:
-    from kvmha.deployment import preview, system_plan
+    from kvmha.operations.deployment import preview, system_plan
 
     skips = function == "plan"
     answer = answer_of(__opts__, system_plan.plan, pillar, minion, allow=allow, skip_dead=skips)
@@ -161,7 +160,7 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
 
         salt-run kvmha.migration_matrix
     """
-    from kvmha.deployment import report as deployment_report
+    from kvmha.operations.deployment import report as deployment_report
 
     results = _orchestrate("kvmha.orch.migration", pillar or {}, minion)
     report = deployment_report.of_run(results, seconds=0.0)
@@ -192,11 +191,11 @@ def adopt(
 
         salt-run kvmha.adopt ha-host1,ha-host2 test=True
     """
-    from kvmha.adoption import system_master_cluster
+    from kvmha.operations.cluster.adoption import on_master
 
     names = minions.replace(",", " ").split() if isinstance(minions, str) else minions
     options: dict[str, Any] = {"minions": names, "path": path, "confirm": confirm, "test": test}
-    answer = answer_of(__opts__, system_master_cluster.apply, needs_document=False, **options)
+    answer = answer_of(__opts__, on_master.apply, needs_document=False, **options)
     return exit_status(__context__, "problems" not in answer) | answer
 
 
@@ -234,8 +233,7 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.adopt_vm web9 from=ha-host1 test=True
         salt-run kvmha.adopt_vm web9 live=True confirm=web9
     """
-    from kvmha.adoption import system_master_survey as survey
-    from kvmha.adoption import system_salt_vm
+    from kvmha.operations.vm.adoption import as_state, survey
 
     options: dict[str, Any] = {"node": str(more.get("from", "")), "filesystem": filesystem}
     if not name and confirm:
@@ -245,9 +243,7 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         shown = (survey.listing, survey.text)
         return view(__opts__, __context__, "adopt_vm", shown, minion, **options)
     options |= {"live": live, "confirm": confirm, "test": test}
-    state = answer_of(
-        __opts__, system_salt_vm.as_state, None, minion, vm=name, allow=allow, **options
-    )
+    state = answer_of(__opts__, as_state.as_state, None, minion, vm=name, allow=allow, **options)
     if "problems" in state:
         return exit_status(__context__, False) | state
     _print(state["comment"])
@@ -281,8 +277,8 @@ def status(
         salt-run kvmha.status
         salt-run kvmha.status drift=False --out=json
     """
-    from kvmha.observing.views import system_master_status as status_master
     from kvmha.observing.views import text as views_text
+    from kvmha.operations.cluster.status import on_master as status_master
 
     answer = answer_of(__opts__, status_master.status, pillar, minion, silent=silent, drift=drift)
     if "snapshot" in answer and is_for_people(__opts__, "status"):
@@ -318,10 +314,10 @@ def support(
         salt-run kvmha.support anonymous=True
         salt-run kvmha.support path=/var/tmp/kvmha-support.txt
     """
-    from kvmha.deployment import preview, system_plan
     from kvmha.observing.views import support as views_support
-    from kvmha.observing.views import system_master_status as status_master
     from kvmha.observing.views import text as views_text
+    from kvmha.operations.cluster.status import on_master as status_master
+    from kvmha.operations.deployment import preview, system_plan
 
     try:
         target = own_path(__opts__, str(path))
@@ -371,7 +367,7 @@ def explain(
 
         salt-run kvmha.explain web1
     """
-    from kvmha.observing.views import system_master_status as status_master
+    from kvmha.operations.cluster.status import on_master as status_master
 
     answer = answer_of(__opts__, status_master.explain, pillar, minion, vm=vm, silent=silent)
     if "text" in answer and is_for_people(__opts__, "explain"):
@@ -407,7 +403,7 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.watch
         salt-run kvmha.watch interval=2 | tee events.log
     """
-    from kvmha.observing.views.watch.system_master import follow
+    from kvmha.operations.cluster.watch.on_master import follow
 
     options: dict[str, Any] = {"interval": interval, "count": count, "light": light}
     with progress.awaiting(None):

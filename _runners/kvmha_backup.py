@@ -6,9 +6,9 @@ up to that time.
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import answer_of, job
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, typed
+from kvmha.jobs.salt_run import answer_of, job
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -32,9 +32,9 @@ def backup(reason: str = "on request", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.backup reason='before the move to rack 7'
     """
-    from kvmha.config_backup import system_master as system_backup
+    from kvmha.operations.cluster.config_backup import on_master as config_backup
 
-    answer = answer_of(__opts__, system_backup.take, None, minion, reason=reason)
+    answer = answer_of(__opts__, config_backup.take, None, minion, reason=reason)
     if not answer.get("backup") and not answer["problems"]:
         answer = {"problems": ["these hosts are not a cluster yet (hint: salt-run kvmha.deploy)"]}
     return _ended({key: value for key, value in answer.items() if value})
@@ -52,9 +52,9 @@ def backups(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.backups
     """
-    from kvmha.config_backup import system_master as system_backup
+    from kvmha.operations.cluster.config_backup import on_master as config_backup
 
-    return _ended(answer_of(__opts__, system_backup.listed, None, minion))
+    return _ended(answer_of(__opts__, config_backup.listed, None, minion))
 
 
 @typed
@@ -71,9 +71,9 @@ def diff(old: str, new: str = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.diff 2026-12-01 2026-12-24T22:00
     """
-    from kvmha.config_backup import system_master as system_backup
+    from kvmha.operations.cluster.config_backup import on_master as config_backup
 
-    return job(__opts__, __context__, "diff", system_backup.diff, minion, old=old, new=new)
+    return job(__opts__, __context__, "diff", config_backup.diff, minion, old=old, new=new)
 
 
 @typed
@@ -101,10 +101,10 @@ def restore(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.restore 2026-12-24 only=cib test=True
     """
-    from kvmha.operations.config_restore import system_master as system_restore
+    from kvmha.operations.cluster.config_restore import on_master as config_restore
 
     options = {"date": date, "only": only, "allow": allow, "confirm": confirm, "test": test}
-    return job(__opts__, __context__, "restore", system_restore.apply, minion, **options)
+    return job(__opts__, __context__, "restore", config_restore.apply, minion, **options)
 
 
 @typed
@@ -123,9 +123,9 @@ def unpack(date: str, path: str, minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.unpack 2026-12-24 /var/tmp/alpha
     """
-    from kvmha.config_backup import system_master as system_backup
+    from kvmha.operations.cluster.config_backup import on_master as config_backup
 
-    return _ended(answer_of(__opts__, system_backup.unpack, None, minion, date=date, path=path))
+    return _ended(answer_of(__opts__, config_backup.unpack, None, minion, date=date, path=path))
 
 
 @typed
@@ -144,12 +144,12 @@ def drift(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.drift
     """
-    from kvmha.observing.views import system_drift
+    from kvmha.operations.cluster.status import drift as status_drift
 
-    answer = answer_of(__opts__, system_drift.check, None, minion)
+    answer = answer_of(__opts__, status_drift.check, None, minion)
     status = exit_status(__context__, not (answer["problems"] or answer["drift"]))
     is_text = "drift" in answer and is_for_people(__opts__, "drift")
-    return status | ({"drift": system_drift.text(answer)} if is_text else answer)
+    return status | ({"drift": status_drift.text(answer)} if is_text else answer)
 
 
 def _ended(answer: dict[str, Any]) -> dict[str, Any]:

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -47,7 +47,7 @@ def cdrom(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.cdrom web1 tools.iso
         salt-run kvmha.cdrom web1 eject=True
     """
-    from kvmha.operations.vm_cdrom import system_master as vm_cdrom
+    from kvmha.operations.vm.cdrom import on_master as vm_cdrom
 
     options = {"vm": name, "iso": iso, "eject": eject, "boot": boot, "force": force}
     consent = {"confirm": confirm, "allow": allow, "test": test}

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -40,8 +40,8 @@ def clone_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.clone_vm web1 web2
         salt-run kvmha.clone_vm web1 web2 snapshot=before-update
     """
-    from kvmha.operations.vm_clone import system_master as vm_clone
-    from kvmha.operations.vm_clone.system_node import Request
+    from kvmha.operations.vm.clone import on_master as vm_clone
+    from kvmha.operations.vm.clone.on_node import Request
 
     request = Request(name, to, snapshot, filesystem)
     return job(

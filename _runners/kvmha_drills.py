@@ -5,9 +5,9 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, own_path, typed
+from kvmha.jobs.salt_run import answer_of
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -34,7 +34,7 @@ def prove_failover(
         salt-run kvmha.prove_failover test=True
         salt-run kvmha.prove_failover confirm=alpha
     """
-    from kvmha.deployment import system_failover as failover
+    from kvmha.operations.deployment import system_failover as failover
 
     answer = answer_of(
         __opts__,
@@ -94,7 +94,7 @@ def drill(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.drill isolate confirm=alpha
         salt-run kvmha.drill partition3 confirm=alpha fencing=off
     """
-    from kvmha.drills import system_master as drills_master
+    from kvmha.operations.drills import on_master as drills_master
 
     options: dict[str, Any] = {"confirm": str(confirm), "fencing": fencing, "test": bool(test)}
     options |= {"silent": max(float(silent), _LEAST_SILENT) if silent else 0, "allow": allow}
@@ -121,7 +121,7 @@ def drills(pillar: dict[str, Any] | None = None, minion: str = "") -> dict[str, 
 
         salt-run kvmha.drills
     """
-    from kvmha.drills import system_master as drills_master
+    from kvmha.operations.drills import on_master as drills_master
 
     answer = answer_of(__opts__, drills_master.scenarios_of, pillar, minion)
     if isinstance(answer.get("problems"), list):
@@ -155,9 +155,9 @@ def report(
         salt-run kvmha.report drill=partition3-20261127T190000Z junit=drill.xml
         salt-run kvmha.report now=True path=/var/tmp/cluster.html
     """
-    from kvmha.drills import system_records as drill_records
-    from kvmha.drills.report import system_master as reports
-    from kvmha.observing.views.page.system_master import report_cluster
+    from kvmha.operations.cluster.status.page import report_cluster
+    from kvmha.operations.drills import system_records as drill_records
+    from kvmha.operations.drills.report import on_master as reports
 
     try:
         targets = [own_path(__opts__, str(name)) for name in (path, junit)]

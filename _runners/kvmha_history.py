@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import names_in, view
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import names_in, view
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -33,7 +33,7 @@ def history(
         salt-run kvmha.history
         salt-run kvmha.history web1 since=365d
     """
-    from kvmha.operations.history import system_master as history_master
+    from kvmha.operations.cluster.history import on_master as history_master
 
     shown = (history_master.listing, history_master.text)
     options = {"names": names_in(name), "since": since, "until": until}

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -42,8 +42,8 @@ def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.import_vm /srv/vmstore/import/web9.ova networks=br0 test=True
     """
-    from kvmha.operations.vm_import import system_master as vm_import
-    from kvmha.operations.vm_import.desired import Request
+    from kvmha.operations.vm.importing import on_master as importing
+    from kvmha.operations.vm.importing.desired import Request
 
     options = {"request": Request(source, name, filesystem), "networks": networks, "virtio": virtio}
-    return job(__opts__, __context__, "import_vm", vm_import.apply, minion, test=test, **options)
+    return job(__opts__, __context__, "import_vm", importing.apply, minion, test=test, **options)

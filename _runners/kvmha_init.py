@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import exit_status, is_for_people, typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, typed
+from kvmha.jobs.salt_run import answer_of
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -53,7 +53,7 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.init
         salt-run kvmha.init ha-host1,ha-host2,ha-host3 sbd=none disk=none test=True
     """
-    from kvmha.first_pillar import system_master as first_pillar
+    from kvmha.operations.cluster.first_pillar import on_master as first_pillar
 
     arguments = {"name": name, "path": path, "watchdog": watchdog, "bridge": bridge}
     arguments |= {"disk": disk, "filesystem": filesystem, "mount": mount}

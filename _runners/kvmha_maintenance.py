@@ -5,9 +5,9 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import is_selector
-from kvmha.jobs.system_salt_run import job, names_in
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job, names_in
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -42,10 +42,10 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.maintenance ha-host2 test=True
     """
-    from kvmha.operations.maintenance import system_master as system_maintenance
+    from kvmha.operations.host.maintenance import on_master as host_maintenance
 
     options = {"node": node, "end": end, "allow": allow, "confirm": confirm}
-    return _job("maintenance", system_maintenance.apply, minion, test=test, **options)
+    return _job("maintenance", host_maintenance.apply, minion, test=test, **options)
 
 
 @typed
@@ -77,7 +77,7 @@ def check_filesystem(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.check_filesystem vmstore test=True
     """
-    from kvmha.operations.filesystem_check import system_master as filesystem_check
+    from kvmha.operations.cluster.filesystem_check import on_master as filesystem_check
 
     options = {"name": name, "repair": repair, "end": end, "allow": allow, "confirm": confirm}
     return _job("check_filesystem", filesystem_check.apply, minion, test=test, **options)
@@ -104,10 +104,10 @@ def network_work(
 
         salt-run kvmha.network_work duration=1h test=True
     """
-    from kvmha.operations.network_work import system_master as system_network
+    from kvmha.operations.cluster.network_work import on_master as cluster_network_work
 
     options = {"duration": duration, "end": end, "confirm": confirm}
-    return _job("network_work", system_network.apply, minion, test=test, **options)
+    return _job("network_work", cluster_network_work.apply, minion, test=test, **options)
 
 
 @typed
@@ -135,13 +135,13 @@ def patch(
 
         salt-run kvmha.patch test=True
     """
-    from kvmha.operations.patch import system_master as system_patch
+    from kvmha.operations.host.patch import on_master as host_patch
 
     for word in map(str, __opts__.get("arg") or ()):
         if word.startswith("until=") and until.isdigit():  # as YAML 1.1, 22:00 has become 1320
             until = word.removeprefix("until=")
     options = {"until": until, "allow": allow, "confirm": confirm}
-    return _job("patch", system_patch.apply, minion, test=test, **options)
+    return _job("patch", host_patch.apply, minion, test=test, **options)
 
 
 @typed
@@ -161,9 +161,9 @@ def stop(
 
         salt-run kvmha.stop test=True
     """
-    from kvmha.operations.shutdown import system_master as system_shutdown
+    from kvmha.operations.cluster.shutdown import on_master as shutdown
 
-    return _job("stop", system_shutdown.stop, minion, allow=allow, test=test, confirm=confirm)
+    return _job("stop", shutdown.stop, minion, allow=allow, test=test, confirm=confirm)
 
 
 @typed
@@ -183,9 +183,9 @@ def start(
 
         salt-run kvmha.start test=True
     """
-    from kvmha.operations.shutdown import system_master as system_shutdown
+    from kvmha.operations.cluster.shutdown import on_master as shutdown
 
-    return _job("start", system_shutdown.start, minion, allow=allow, test=test, confirm=confirm)
+    return _job("start", shutdown.start, minion, allow=allow, test=test, confirm=confirm)
 
 
 @typed
@@ -213,10 +213,10 @@ def rotate_key(
 
         salt-run kvmha.rotate_key test=True
     """
-    from kvmha.operations.key_rotation import system_master as system_rotation
+    from kvmha.operations.cluster.key_rotation import on_master as key_rotation
 
     options = {"live": live, "allow": allow, "confirm": confirm}
-    return _job("rotate_key", system_rotation.apply, minion, test=test, **options)
+    return _job("rotate_key", key_rotation.apply, minion, test=test, **options)
 
 
 @typed
@@ -236,7 +236,7 @@ def take_over(confirm: str = "", test: bool = False, minion: str = "") -> dict[s
 
         salt-run kvmha.take_over test=True
     """
-    from kvmha.operations.takeover import system_master as takeover
+    from kvmha.operations.cluster.takeover import on_master as takeover
 
     return _job("take_over", takeover.apply, minion, test=test, confirm=confirm)
 
@@ -266,7 +266,7 @@ def delete_disks(
 
         salt-run kvmha.delete_disks old1,old2 test=True
     """
-    from kvmha.operations.vm_deletion import system_master as vm_deletion
+    from kvmha.operations.vm.deletion import on_master as vm_deletion
 
     if any(map(is_selector, names_in(name))):
         hint = "name each VM: selectors match only VMs that are still in the cluster"

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -27,6 +27,6 @@ def notify(test: bool = False, minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.notify
     """
-    from kvmha.operations.notify import system_master as notify_master
+    from kvmha.operations.cluster.notify import on_master as notify_master
 
     return job(__opts__, __context__, "notify", notify_master.apply, minion, test=bool(test))

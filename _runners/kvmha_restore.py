@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -47,8 +47,8 @@ def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.restore_vm web1 test=True
         salt-run kvmha.restore_vm web1 backup=20261227T020000Z to=web2
     """
-    from kvmha.vm_backup.restore import system_master as vm_restore
-    from kvmha.vm_backup.restore.system_survey import Request
+    from kvmha.operations.vm.restore import on_master as vm_restore
+    from kvmha.operations.vm.restore.survey import Request
 
     request = Request(name, backup, to, cluster, delete_first)
     options = {"request": request, "allow": allow, "confirm": confirm, "test": test}
@@ -75,7 +75,7 @@ def prove_backup(
 
         salt-run kvmha.prove_backup web1
     """
-    from kvmha.vm_backup.proof import system_master as proof
+    from kvmha.operations.vm.backup import proof
 
     options = {"vm": name, "backup": backup, "node": node, "test": test}
     return job(__opts__, __context__, "prove_backup", proof.apply, minion, **options)

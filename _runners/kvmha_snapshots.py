@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job, view
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job, view
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -33,7 +33,7 @@ def snapshot_vm(
 
         salt-run kvmha.snapshot_vm web1 before-update
     """
-    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+    from kvmha.operations.vm.snapshot import on_master as vm_snapshot
 
     options = {"vm": name, "name": snapshot, "description": description}
     return _job("snapshot_vm", vm_snapshot.create, minion, test=test, **options)
@@ -54,7 +54,7 @@ def snapshots(name: str = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.snapshots
     """
-    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+    from kvmha.operations.vm.snapshot import on_master as vm_snapshot
 
     shown = (vm_snapshot.listed, vm_snapshot.text)
     return view(__opts__, __context__, "snapshots", shown, minion, vm=name)
@@ -86,7 +86,7 @@ def revert_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.revert_vm web1 before-update confirm=web1
     """
-    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+    from kvmha.operations.vm.snapshot import on_master as vm_snapshot
 
     options = {"vm": name, "name": snapshot, "confirm": confirm}
     return _job("revert_vm", vm_snapshot.revert, minion, allow=allow, test=test, **options)
@@ -110,7 +110,7 @@ def delete_snapshot(
 
         salt-run kvmha.delete_snapshot web1 before-update confirm=web1
     """
-    from kvmha.operations.vm_snapshot import system_master as vm_snapshot
+    from kvmha.operations.vm.snapshot import on_master as vm_snapshot
 
     options = {"vm": name, "name": snapshot, "confirm": confirm}
     return _job("delete_snapshot", vm_snapshot.delete, minion, test=test, **options)

@@ -7,10 +7,10 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import exit_status, is_for_people, own_path, typed
-from kvmha.spec.json_schema import json_schema, schema_text
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.log import keep_quiet
+from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, own_path, typed
+from kvmha.model.json_schema import json_schema, schema_text
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -40,9 +40,9 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
         salt-run kvmha.validate_pillar /srv/pillar/kvmha.sls
         salt-run kvmha.validate_pillar /srv/pillar/clusters/*.sls
     """
-    from kvmha.first_pillar import system_check
-    from kvmha.pillar import system as pillar
-    from kvmha.salt_adapter.system_salt_pillar import rendered_in_memory
+    from kvmha.jobs.salt_adapter.node_pillar import rendered_in_memory
+    from kvmha.operations.cluster.pillar_check import pillar_check
+    from kvmha.stack.pillar import system_files as pillar
 
     keep_quiet(__opts__)
     try:
@@ -56,11 +56,11 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
     except KvmhaError as error:
         findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
     is_text = is_for_people(__opts__, "validate_pillar")
-    answer = system_check.answer(findings, is_short=is_text)
+    answer = pillar_check.answer(findings, is_short=is_text)
     status = exit_status(__context__, answer["valid"])
     if not is_text:
         return answer
-    return status | {"text": system_check.text(answer)}
+    return status | {"text": pillar_check.text(answer)}
 
 
 @typed

@@ -2,9 +2,9 @@
 
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job, names_in, view
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job, names_in, view
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -32,7 +32,7 @@ def backup_vm(
 
         salt-run kvmha.backup_vm web1,db1 test=True
     """
-    from kvmha.vm_backup import system_master as vm_backup
+    from kvmha.operations.vm.backup import on_master as vm_backup
 
     options = {"vms": names_in(name), "full": full, "test": test}
     return job(__opts__, __context__, "backup_vm", vm_backup.apply, minion, **options)
@@ -65,7 +65,7 @@ def delete_backup(
 
         salt-run kvmha.delete_backup web1 backup=20261227T220000Z test=True
     """
-    from kvmha.vm_backup import system_master as vm_backup
+    from kvmha.operations.vm.backup import on_master as vm_backup
 
     options = {
         "vm": name,
@@ -91,7 +91,7 @@ def vm_backups(name: str | list[str] = "", cluster: str = "", minion: str = "") 
 
         salt-run kvmha.vm_backups web1
     """
-    from kvmha.vm_backup import system_master as vm_backup
+    from kvmha.operations.vm.backup import on_master as vm_backup
 
     shown, options = (
         (vm_backup.listing, vm_backup.text),

@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.jobs.system_salt_run import job, names_in, view
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.modules import typed
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.modules import typed
+from kvmha.jobs.salt_run import job, names_in, view
 
 __virtualname__ = "kvmha"
 __context__: dict[str, Any]
@@ -29,9 +29,9 @@ def vms(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.vms
     """
-    from kvmha.operations.vm_list import system_master as vm_list
+    from kvmha.operations.vm.listing import on_master as listing
 
-    shown = (vm_list.listing, vm_list.text)
+    shown = (listing.listing, listing.text)
     return view(__opts__, __context__, "vms", shown, minion, vms=names_in(name))
 
 
@@ -57,7 +57,7 @@ def start_vm(
 
         salt-run kvmha.start_vm web1
     """
-    from kvmha.operations.vm_power import system_master as vm_power
+    from kvmha.operations.vm.power import on_master as vm_power
 
     return _job(
         "start_vm",
@@ -94,7 +94,7 @@ def stop_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.stop_vm web1 confirm=web1
     """
-    from kvmha.operations.vm_power import system_master as vm_power
+    from kvmha.operations.vm.power import on_master as vm_power
 
     options = {"vms": names_in(name), "force": force, "confirm": confirm}
     return _job("stop_vm", vm_power.stop, minion, allow=allow, test=test, **options)
@@ -132,7 +132,7 @@ def restart_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.restart_vm web1 test=True
         salt-run kvmha.restart_vm web1 confirm=web1 to=ha-host2 window=22:00-23:00
     """
-    from kvmha.operations.vm_restart import system_master as vm_restart
+    from kvmha.operations.vm.restart import on_master as vm_restart
 
     options = {"vms": names_in(name), "to": to, "window": window, "confirm": confirm}
     return _job(
@@ -166,7 +166,7 @@ def move_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.move_vm web1 to=ha-host2
     """
-    from kvmha.operations.vm_move import system_master as vm_move
+    from kvmha.operations.vm.move import on_master as vm_move
 
     options = {"vms": names_in(name), "to": to, "confirm": confirm}
     return _job("move_vm", vm_move.apply, minion, allow=allow, test=test, **options)
@@ -196,7 +196,7 @@ def rename_vm(
 
         salt-run kvmha.rename_vm wiki confirm=wiki
     """
-    from kvmha.operations.vm_rename import system_master as vm_rename
+    from kvmha.operations.vm.rename import on_master as vm_rename
 
     return _job(
         "rename_vm", vm_rename.apply, minion, vm=name, allow=allow, confirm=confirm, test=test
@@ -219,7 +219,7 @@ def tasks(name: str | list[str] = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.tasks
     """
-    from kvmha.operations.vm_tasks import system_master as vm_tasks
+    from kvmha.operations.vm.tasks import on_master as vm_tasks
 
     shown = (vm_tasks.listing, vm_tasks.text)
     return view(__opts__, __context__, "tasks", shown, minion, vms=names_in(name))
@@ -241,7 +241,7 @@ def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[
 
         salt-run kvmha.cancel web1
     """
-    from kvmha.operations.vm_tasks import system_master as vm_tasks
+    from kvmha.operations.vm.tasks import on_master as vm_tasks
 
     return _job("cancel", vm_tasks.cancel, minion, vms=names_in(name), test=test)
 
@@ -261,7 +261,7 @@ def console(name: str, screenshot: str = "", minion: str = "") -> dict[str, Any]
         salt-run kvmha.console web1
         salt-run kvmha.console web1 screenshot=/tmp/web1.png
     """
-    from kvmha.operations.vm_console import system_master as vm_console
+    from kvmha.operations.vm.console import on_master as vm_console
 
     shown = (vm_console.console, vm_console.text)
     return view(__opts__, __context__, "console", shown, minion, vm=name, screenshot=screenshot)
@@ -284,7 +284,7 @@ def suspend_checks(
 
         salt-run kvmha.suspend_checks web1 duration=2h
     """
-    from kvmha.operations.vm_checks import system_master as vm_checks
+    from kvmha.operations.vm.checks import on_master as vm_checks
 
     options = {"vms": names_in(name), "duration": str(duration)}
     return _job("suspend_checks", vm_checks.suspend, minion, test=test, **options)

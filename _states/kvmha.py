@@ -7,28 +7,28 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.compat.system_salt_master import former_states
+from kvmha.compat.on_master import former_states
 from kvmha.core.converge import checked
-from kvmha.deployment import system_completion as completion
-from kvmha.deployment import system_copies as copies
-from kvmha.deployment import system_failover as failover
-from kvmha.deployment import system_plan as plan
-from kvmha.jobs import system_health as health
-from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_salt_gates import wait_for_gate
-from kvmha.jobs.system_states import run_states
-from kvmha.migration import system_master as migration
-from kvmha.operations.cluster_key import system_master as cluster_key
-from kvmha.operations.rolling_restart import system_master as restart
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import (
+from kvmha.jobs import health
+from kvmha.jobs.gates import wait_for_gate
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.states import (
     begins_deployment,
     converged,
     end_record,
     user_errors,
     when_due,
 )
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.key import on_master as cluster_key
+from kvmha.operations.deployment import system_completion as completion
+from kvmha.operations.deployment import system_copies as copies
+from kvmha.operations.deployment import system_failover as failover
+from kvmha.operations.deployment import system_plan as plan
+from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment.system_states import run_states
+from kvmha.operations.host.rolling_restart import on_master as restart
+from kvmha.operations.vm.migration import on_master as migration
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -150,7 +150,7 @@ def spec_valid(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
           kvmha.spec_valid: []
     """
     return checked(
-        name, missing=lambda: _master().call(preflight.pillar_problems, spec=spec), test=False
+        name, missing=lambda: _master().call(system_survey.pillar_problems, spec=spec), test=False
     )
 
 

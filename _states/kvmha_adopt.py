@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from kvmha.adoption.system_salt_vm import as_state
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import as_command
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.states import as_command
+from kvmha.operations.vm.adoption.as_state import as_state
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]

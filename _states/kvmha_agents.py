@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import converged
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.states import converged
 
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]

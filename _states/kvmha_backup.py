@@ -2,12 +2,12 @@
 
 from typing import Any
 
-from kvmha.config_backup import system_master as system_backup
-from kvmha.jobs import system_excuses as excuses
-from kvmha.observing.views import system_drift
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import user_errors
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import excuses
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.states import user_errors
+from kvmha.operations.cluster.config_backup import on_master as config_backup
+from kvmha.operations.cluster.status import drift
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -34,8 +34,8 @@ def taken(name: str, deployed: bool = False) -> dict[str, Any]:
     if master.run.is_new and not deployed:  # no host has a configuration yet
         return result
     reason = f"{'after' if deployed else 'before'} a deployment"
-    plan = master.call(system_backup.around_change, reason=reason)
+    plan = master.call(config_backup.around_change, reason=reason)
     if deployed:
-        master.call(system_drift.note_deployment)
+        master.call(drift.note_deployment)
         master.call(excuses.end)
     return result | {"comment": "\n".join(plan.notes), "plan": plan.to_dict()}

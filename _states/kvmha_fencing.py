@@ -3,10 +3,10 @@
 from typing import Any
 
 from kvmha.core.converge import checked
-from kvmha.operations.fencing_change import system_master as change
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import when_due
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.states import when_due
+from kvmha.operations.cluster.fencing_change import on_master as change
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]

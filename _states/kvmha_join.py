@@ -3,10 +3,10 @@
 from typing import Any
 
 from kvmha.core.converge import checked
-from kvmha.migration import system_joining as joining
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import when_due
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.states import when_due
+from kvmha.operations.vm.migration import joining_hosts
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -27,6 +27,8 @@ def possible(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """
 
     def problems() -> list[str]:
-        return Master.of_state(__opts__, __pillar__, __context__).call(joining.check, spec=spec)
+        return Master.of_state(__opts__, __pillar__, __context__).call(
+            joining_hosts.check, spec=spec
+        )
 
     return checked(name, missing=problems, test=__opts__["test"])

@@ -3,14 +3,14 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.deployment import system_qdevice as qdevice
-from kvmha.operations.cluster_wide import system_master as cluster_wide
-from kvmha.operations.filesystem_removal import system_master as filesystem_removal
-from kvmha.operations.node_removal import system_master as removal
-from kvmha.operations.storage_growth import system_master as growth
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import converged, when_due
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.states import converged, when_due
+from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
+from kvmha.operations.cluster.filesystem_removal import on_master as filesystem_removal
+from kvmha.operations.cluster.storage_growth import on_master as growth
+from kvmha.operations.deployment import system_qdevice as qdevice
+from kvmha.operations.host.removal import on_master as removal
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]

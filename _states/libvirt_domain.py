@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import converged, own_function, user_errors
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.states import converged, own_function, user_errors
 
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]

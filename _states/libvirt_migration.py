@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import committed
-from kvmha.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.loading import virtual
 
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]

@@ -4,8 +4,8 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.converge import committed
-from kvmha.salt_adapter.loading import virtual
-from kvmha.salt_adapter.states import converged, own_function
+from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.states import converged, own_function
 
 __opts__: dict[str, Any]
 __salt__: dict[str, Callable[..., Any]]

@@ -15,12 +15,12 @@ from benchmarks.figures import Target, table
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.pillar import load
-from kvmha.vms.adopt.system_copy import Transfer
-from kvmha.vms.adopt.system_originals import Originals
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import ADOPTION
+from kvmha.operations.vm.adoption.originals import Originals
+from kvmha.operations.vm.adoption.transfer import Transfer
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import ADOPTION
 from tests.support.real import libvirtd
 from tests.support.real.two_libvirts import pillar_of
 

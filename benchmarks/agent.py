@@ -18,13 +18,13 @@ from benchmarks.figures import Target, table
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.pillar import load
-from kvmha.resources.agents.system import FOLDER
-from kvmha.resources.vms import primitive
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import desired_monitor
-from kvmha.vms.domain.desired import Observed, desired_xml
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.agents.system_install import FOLDER
+from kvmha.stack.resources.vms import primitive
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
 from lab.guest import boot_sector
 from tests.support.real import cluster_of_one
 from tests.support.real.firmware_hosts import VIRSH, libvirt

@@ -19,14 +19,14 @@ started = time.monotonic()
 
 from kvmha.core import files  # noqa: E402
 from kvmha.core.runner import Result, Runner  # noqa: E402
-from kvmha.pacemaker import desired_xml  # noqa: E402
-from kvmha.pacemaker.cib import document as cib  # noqa: E402
-from kvmha.pacemaker.cib import merge as cib_merge  # noqa: E402
-from kvmha.pacemaker.system_agents import Catalogue  # noqa: E402
-from kvmha.pillar import load_part  # noqa: E402
-from kvmha.resources import desired as resources_desired  # noqa: E402 - the seconds of importing are measured
-from kvmha.resources import system as resources  # noqa: E402
-from kvmha.resources.system_agent_types import Typed  # noqa: E402
+from kvmha.stack.pacemaker import desired_xml  # noqa: E402
+from kvmha.stack.pacemaker.agents import Catalogue  # noqa: E402
+from kvmha.stack.pacemaker.cib import document as cib  # noqa: E402
+from kvmha.stack.pacemaker.cib import merge as cib_merge  # noqa: E402
+from kvmha.stack.pillar import load_part  # noqa: E402
+from kvmha.stack.resources import desired as resources_desired  # noqa: E402 - the seconds of importing are measured
+from kvmha.stack.resources import system_apply as resources  # noqa: E402
+from kvmha.stack.resources.system_agent_types import Typed  # noqa: E402
 
 IMPORTING = time.monotonic() - started
 

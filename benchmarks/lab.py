@@ -16,8 +16,8 @@ import yaml
 from benchmarks.figures import Target, ratio, table
 from kvmha.core import files
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.spec import timeouts
+from kvmha.model import timeouts
+from kvmha.stack.pillar import load
 from lab import bmc
 from lab.api import Lab, Node
 from lab.errors import LabError

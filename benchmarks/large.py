@@ -8,10 +8,10 @@ from typing import Any
 from lxml import etree
 
 from benchmarks.workload import AGENT, VALUE
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load_part
-from kvmha.resources import desired as resources_desired
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired as resources_desired
 
 PAIRS, RESOURCES, PLACES = 3700, 250, 7
 HOSTS, GUESTS, SERVICES = 16, 64, 16

@@ -14,16 +14,16 @@ from pathlib import Path
 import yaml
 
 from benchmarks.forked import forked
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.pillar import load
-from kvmha.spec.cluster import xml_path
-from kvmha.vm_backup.restore.system_node import preview, restore
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vm_backup.take.system import back_up
-from kvmha.vms.domain.desired import Observed, desired_xml
+from kvmha.model.cluster import xml_path
+from kvmha.operations.vm.restore.on_node import preview, restore
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup.take.take import back_up
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
 
 JOBS = BACKUP, RESTORE = "backup", "restore"
 OURS, PEER = "kvmha", "qemu-img convert"

@@ -13,7 +13,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.runner import Result
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
+from kvmha.stack.pacemaker import pacemaker
 from tests.support.real.cluster_of_one import Inside, started
 
 ROOT = Path(__file__).resolve().parent.parent

@@ -25,8 +25,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB, rounded_size
 from kvmha.core.wait import eventually, pause
-from kvmha.operations.vm_snapshot import system_node as node
-from kvmha.vms.domain import overlays
+from kvmha.operations.vm.snapshot import on_node as node
+from kvmha.stack.vms.domain import overlays
 from lab.guest import SECTOR, Label, To, assemble
 from tests.support.real.snapshot_site import Site, opened
 

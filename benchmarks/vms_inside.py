@@ -32,7 +32,7 @@ from kvmha.core import files
 ROOT = Path(__file__).resolve().parent.parent
 FOLDER, MOUNT = Path("/srv"), "/srv/vmstore"
 NODES = ("ha-host1", "ha-host2", "ha-host3")
-_SURVEY = "jobs.system_node_plan.survey"
+_SURVEY = "operations.deployment.system_node_plan.survey"
 _CIB, _ANSWER, _JOB = FOLDER / "cib.xml", FOLDER / "answer", "1"
 
 
@@ -64,13 +64,13 @@ def document(count: int, mount: str = MOUNT) -> dict[str, Any]:
 def deploy(data: dict[str, Any], cib_file: Path) -> None:
     """Write what a deployment of the pillar ``data`` leaves: disks, domain XML, and the CIB."""
     from benchmarks.large import with_hosts  # noqa: PLC0415 - node and master import their own
-    from kvmha.disks.sources import sources  # noqa: PLC0415
-    from kvmha.pacemaker.cib.document import EMPTY  # noqa: PLC0415
-    from kvmha.pacemaker.cib.merge import edit  # noqa: PLC0415
-    from kvmha.pillar import load  # noqa: PLC0415
-    from kvmha.resources.desired import build  # noqa: PLC0415
-    from kvmha.spec.cluster import xml_path  # noqa: PLC0415
-    from kvmha.vms.domain.desired import Observed, desired_xml  # noqa: PLC0415
+    from kvmha.model.cluster import xml_path  # noqa: PLC0415
+    from kvmha.stack.disks.disk_sources import sources  # noqa: PLC0415
+    from kvmha.stack.pacemaker.cib.document import EMPTY  # noqa: PLC0415
+    from kvmha.stack.pacemaker.cib.merge import edit  # noqa: PLC0415
+    from kvmha.stack.pillar import load  # noqa: PLC0415
+    from kvmha.stack.resources.desired import build  # noqa: PLC0415
+    from kvmha.stack.vms.domain.desired import Observed, desired_xml  # noqa: PLC0415
 
     cluster = load(data)
     for vm in cluster.vms:
@@ -95,7 +95,7 @@ def prepare(count: int) -> None:
 
 def node(count: int) -> dict[str, float]:
     """Answer the master's survey as the first node does."""
-    from kvmha.host import format_fstab  # noqa: PLC0415
+    from kvmha.stack.host import format_fstab  # noqa: PLC0415
 
     parse = format_fstab.mounts
     format_fstab.mounts = lambda text: parse(text.replace(f"{MOUNT} tmpfs", f"{MOUNT} ocfs2"))
@@ -117,10 +117,10 @@ def node(count: int) -> dict[str, float]:
 
 def master(count: int, new: int) -> dict[str, float]:
     """Make the cluster's plan of that answer, as if each node had given it."""
-    from kvmha.deployment import system_plan  # noqa: PLC0415
-    from kvmha.salt_adapter.signed_client import SignedClient  # noqa: PLC0415
-    from kvmha.salt_adapter.system_salt_master import Master  # noqa: PLC0415
-    from kvmha.salt_adapter.system_salt_world import SaltWorld  # noqa: PLC0415
+    from kvmha.jobs.salt_adapter.master import Master  # noqa: PLC0415
+    from kvmha.jobs.salt_adapter.signed_client import SignedClient  # noqa: PLC0415
+    from kvmha.jobs.salt_adapter.world import SaltWorld  # noqa: PLC0415
+    from kvmha.operations.deployment import system_plan  # noqa: PLC0415
 
     opts = _options("master", count) | {"__role": "master"}
     files.write(opts["conf_file"], json.dumps({key: opts[key] for key in _SHARED}))

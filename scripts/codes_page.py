@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 import yaml
 
-from kvmha.pillar import validate  # noqa: F401 - registers the rules
-from kvmha.spec.rules import RULES
+from kvmha.model.rules import RULES
+from kvmha.stack.pillar import validate  # noqa: F401 - registers the rules
 
 ROOT = Path(__file__).resolve().parent.parent
 MOST_EXAMPLES = 3

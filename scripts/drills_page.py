@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvmha.drills.expectations import step_text
-from kvmha.drills.schema import FAULTS, Drill, Step
+from kvmha.model.drills import FAULTS, Drill, Step
+from kvmha.operations.drills.expectations import step_text
 
 _NEEDS = {
     "links": "two links",

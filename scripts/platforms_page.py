@@ -6,9 +6,9 @@ import functools
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
-from kvmha.host import platforms
-from kvmha.host.platforms import Platform
-from kvmha.storage.schema import SHARED
+from kvmha.model.storage import SHARED
+from kvmha.stack.host import platforms
+from kvmha.stack.host.platforms import Platform
 from scripts import pieces_page, tried_platforms
 
 _TESTS = Path(__file__).resolve().parent.parent / "tests"

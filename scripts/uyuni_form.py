@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.schema import form_yaml
-from kvmha.schema.fields import Meta, class_of, default_of, fields_of
-from kvmha.schema.written import limits, summary, written, yaml_line
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema import form_yaml
+from kvmha.model.schema.fields import Meta, class_of, default_of, fields_of
+from kvmha.model.schema.written import limits, summary, written, yaml_line
 
 Element = dict[str, Any]
 
@@ -48,7 +48,7 @@ _SPELT = {
         *("SBD", "vCPUs", "VM", "VMs", "WWID"),
     )
 }
-# The field for what has none: see ``kvmha.schema.form_yaml``.
+# The field for what has none: see ``kvmha.model.schema.form_yaml``.
 _MORE = {
     "$name": "More settings (YAML)",
     "$type": "textarea",

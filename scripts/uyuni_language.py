@@ -14,7 +14,7 @@ from typing import Any
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import nearest
-from kvmha.schema.kinds import described
+from kvmha.model.schema.kinds import described
 from scripts import uyuni_expression
 
 _GROUPS = ("group", "namespace", "hidden-group")

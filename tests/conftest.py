@@ -40,7 +40,7 @@ def pytest_configure() -> None:
 def _small_reserve() -> Iterator[None]:
     """Let no job need 3 % of this machine's disk; a test's own small filesystem keeps its 3 %."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kvmha.host.system_room._LARGEST_RESERVE", 32 * 2**20)
+        patch.setattr("kvmha.stack.host.room._LARGEST_RESERVE", 32 * 2**20)
         yield
 
 

@@ -6,9 +6,9 @@ import re
 
 import pytest
 
-from kvmha.agents import state
-from kvmha.agents.embedded import SOURCES
-from kvmha.agents.state_table import ENTRIES
+from kvmha.stack.agents import state
+from kvmha.stack.agents.embedded import SOURCES
+from kvmha.stack.agents.state_table import ENTRIES
 from tests.conftest import ROOT
 
 FORBIDDEN = {

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import yaml
 
-from kvmha.pillar import load, validate  # noqa: F401 - registers the rules
-from kvmha.schema import kinds
-from kvmha.schema.fields import class_of, default_of, fields_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rules import RULES
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rules import RULES
+from kvmha.model.schema import kinds
+from kvmha.model.schema.fields import class_of, default_of, fields_of
+from kvmha.stack.pillar import load, validate  # noqa: F401 - registers the rules
 from scripts.pillar_page import example_line
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
@@ -85,7 +85,7 @@ def read(meta):
 @check_all("path", VALUES)
 def test_every_example_loads_and_is_kept(path, example, monkeypatch):
     """Rules look at the whole document, an example is about one key: they are left out."""
-    monkeypatch.setattr("kvmha.spec.rules.RULES", {})
+    monkeypatch.setattr("kvmha.model.rules.RULES", {})
     *above, (cls, name, meta) = path
     data = example("minimal") | {"vms": example("three_node")["vms"]}
     inner = data

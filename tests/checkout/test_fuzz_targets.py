@@ -11,9 +11,9 @@ from tests.fuzz.targets import TARGETS
 LIBRARY = ROOT / "_utils/kvmha"
 WITHOUT_PARSER = {
     "observing/views/format_prometheus.py",  # only writes
-    "notifications/format_message.py",  # only writes
-    "vm_backup/format_records.py",  # the classes of a JSON record
-    "vms/snapshots/format_catalogue.py",  # the classes of a JSON record
+    "stack/notifications/format_message.py",  # only writes
+    "stack/vm_backup/format_records.py",  # the classes of a JSON record
+    "stack/vms/snapshots/format_catalogue.py",  # the classes of a JSON record
 }
 
 

@@ -18,11 +18,11 @@ PROGRAM = (
 # A word of a command line, or the constant part of f"qemu-{name}".
 WORD = re.compile(rf"(?:\S*/)?(?:{PROGRAM}|qemu-)")
 IN_TEXT = re.compile(rf"(?<![\w-]){PROGRAM}(?![\w-])")
-GUARD = "_utils/kvmha/vms/guard/system.py"
+GUARD = "_utils/kvmha/stack/vms/guard/guard.py"
 EXPECTED = [
-    ("_utils/kvmha/host/platforms.py", "qemu-img"),  # a package
+    ("_utils/kvmha/stack/host/platforms.py", "qemu-img"),  # a package
     # It gets only copies whose headers root has written, in a folder of root's alone.
-    ("_utils/kvmha/operations/vm_import/system_v2v.py", "virt-v2v"),
+    ("_utils/kvmha/operations/vm/importing/v2v.py", "virt-v2v"),
     (GUARD, "qemu-img"),
     (GUARD, "qemu-img"),
     (GUARD, "qemu-nbd"),

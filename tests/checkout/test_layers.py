@@ -29,16 +29,16 @@ CORE_SYSTEM = {"files", "runner", "in_parallel", "signals", "fingerprint"}
 EXCEPTIONS = {
     "core/wait.py": {"time"},  # the only place that sleeps
     "core/cost.py": {"time"},  # measures
-    "deployment/failover.py": {"time"},  # measures: its clock can be replaced
+    "operations/deployment/failover.py": {"time"},  # measures: its clock can be replaced
     "jobs/progress.py": {"threading", "time"},  # reminds of a silent wait
     "loader.py": {"pathlib"},  # tells Salt where the installed modules are
-    "salt_adapter/loading.py": {"pathlib"},  # reads the version of the installed library
-    "salt_adapter/log.py": {"salt"},
-    "salt_adapter/modules.py": {"salt"},
-    "salt_adapter/progress_events.py": {"salt", "threading", "time"},
-    "salt_adapter/screen.py": {"salt"},
-    "salt_adapter/signatures.py": {"salt"},
-    "salt_adapter/signed_client.py": {"salt"},
+    "jobs/salt_adapter/loading.py": {"pathlib"},  # reads the version of the installed library
+    "jobs/salt_adapter/log.py": {"salt"},
+    "jobs/salt_adapter/modules.py": {"salt"},
+    "jobs/salt_adapter/progress_events.py": {"salt", "threading", "time"},
+    "jobs/salt_adapter/screen.py": {"salt"},
+    "jobs/salt_adapter/signatures.py": {"salt"},
+    "jobs/salt_adapter/signed_client.py": {"salt"},
 }
 
 
@@ -112,7 +112,7 @@ def targets(name: str) -> list[Path]:
 
 
 def runs_on_master(path: Path) -> bool:
-    master = LIBRARY / "salt_adapter/system_salt_master.py"
+    master = LIBRARY / "jobs/salt_adapter/master.py"
     return path == master or master in used(path)
 
 
@@ -244,7 +244,7 @@ def test_salt_modules_start_no_programs_themselves():
 
 
 def test_nothing_uses_what_salt_gave_up_or_a_shell():
-    problems, completion = [], "_utils/kvmha/cli/system_completion.py"
+    problems, completion = [], "_utils/kvmha/operations/cli/completion.py"
     for path in python_files("_utils", *SALT_FOLDERS):
         for node in nodes(path):
             match node:

@@ -6,15 +6,14 @@ import re
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Plan
-from kvmha.corosync import desired as corosync_conf
-from kvmha.corosync import diff as corosync_diff
-from kvmha.deployment import cluster_plan, preview
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load
-from kvmha.resources import desired as build
+from kvmha.operations.deployment import cluster_plan, preview
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.stack.corosync import desired, diff
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
 from tests.conftest import ROOT
 
 SBD = "/etc/sysconfig/sbd"
@@ -31,7 +30,7 @@ def test_yaml_for_a_form_leaves_its_virtual_machines_as_large_as_they_are(exampl
     for text in texts:
         spec = load(filled_in | {"yaml": text})
         assert {vm.name: vm.memory for vm in spec.vms} == sizes
-        assert build.build(spec, "external/sbd")
+        assert resources_desired.build(spec, "external/sbd")
 
 
 def test_preview_of_a_longer_token_is_what_a_run_prints(example, changed):
@@ -39,13 +38,13 @@ def test_preview_of_a_longer_token_is_what_a_run_prints(example, changed):
     before = load(example("three_node"))
     after = load(changed(example("three_node"), {"corosync.token": "10s"}))
 
-    conf = corosync_conf.build(before, None)
-    reloaded = corosync_diff.diff(conf, corosync_conf.build(after, conf), running=True)
+    conf = desired.build(before, None)
+    reloaded = diff.diff(conf, desired.build(after, conf), running=True)
     settings = "".join(f'{key}="{value}"\n' for key, value in sbd.settings(before).items())
     files = sbd.dropin(before), sbd.modules_file(before)
     observed = sbd.ObservedNode(settings, *files, has_module=True, has_watchdog=True, running=True)
-    text = cib_merge.edit(cib.EMPTY, build.build(before, "external/sbd"))[0]
-    fencing = cib_merge.edit(text, build.build(after, "external/sbd"))[1]
+    text = cib_merge.edit(cib.EMPTY, resources_desired.build(before, "external/sbd"))[0]
+    fencing = cib_merge.edit(text, resources_desired.build(after, "external/sbd"))[1]
 
     names = [node.name for node in after.nodes]
     every = [Plan(reloaded), sbd.plan_node(after, observed, SBD)]

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from tests.conftest import ROOT
 
 TRANSPORT = (
-    "jobs/system_nodes.py",
-    "salt_adapter/signed_client.py",
-    "salt_adapter/system_salt_world.py",
+    "jobs/nodes.py",
+    "jobs/salt_adapter/signed_client.py",
+    "jobs/salt_adapter/world.py",
 )
 BY_NAME = {"state.sls", "test.ping", "saltutil.refresh_pillar", "kvmha_observe.versions"}
 CLIENTS = ("world.start(", "signed_client", "LocalClient", "saltutil.cmd")

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.pieces.catalog import ALL, LONG
 from tests.support.check_all import check_all

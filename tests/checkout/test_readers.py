@@ -40,9 +40,9 @@ def test_encodings_are_known_to_one_reader():
 def test_yaml_is_loaded_only_within_limits():
     """The first pillar reads back what it has written."""
     assert files_with(YAML) == {
-        "pillar/system.py",
-        "schema/form_yaml.py",
-        "first_pillar/desired.py",
+        "stack/pillar/system_files.py",
+        "model/schema/form_yaml.py",
+        "operations/cluster/first_pillar/desired.py",
     }
 
 

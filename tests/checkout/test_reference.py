@@ -9,11 +9,11 @@ import sys
 
 import yaml
 
-from kvmha.pillar import validate
-from kvmha.schema import written
-from kvmha.schema.fields import classes_of, fields_of
-from kvmha.spec import json_schema as schema
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import json_schema
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema import written
+from kvmha.model.schema.fields import classes_of, fields_of
+from kvmha.stack.pillar import validate
 from scripts import codes_page
 from scripts import pillar_page as reference
 from tests.conftest import ROOT
@@ -74,16 +74,24 @@ def test_every_code_of_the_status_is_on_its_page():
             f"observing/problems/{it}.py"
             for it in ("checks", "backups", "cluster", "storage", "vms")
         ),
-        *("observing/problems/disks.py", "resources/retries.py"),
-        "observing/facts/failover_result.py",
-        *("observing/problems/guests.py", "vms/snapshots/listing.py"),
-        "pacemaker/cib/marks.py",
+        *("observing/problems/disks.py", "stack/resources/retries.py"),
+        "stack/fencing/failover_result.py",
+        *("observing/problems/guests.py", "stack/vms/snapshots/listing.py"),
+        "stack/pacemaker/cib/marks.py",
         "observing/problems/settings.py",
         "observing/problems/pinned.py",
-        "observing/views/system_master_status.py",
-        *("jobs/system_silence.py", "migration/system_master_starts.py"),
-        *("deployment/preflight.py", "observing/problems/capacity.py", "migration/joining.py"),
-        *("deployment/cluster_plan.py", "deployment/system_plan.py", "deployment/running_vms.py"),
+        "operations/cluster/status/on_master.py",
+        *("jobs/silence.py", "operations/vm/migration/starts.py"),
+        *(
+            "operations/deployment/preflight.py",
+            "observing/problems/capacity.py",
+            "operations/vm/migration/joining.py",
+        ),
+        *(
+            "operations/deployment/cluster_plan.py",
+            "operations/deployment/system_plan.py",
+            "operations/deployment/running_vms.py",
+        ),
     )
     used = {
         node.value
@@ -150,4 +158,4 @@ def test_a_line_of_yaml_says_its_value(value):
 
 
 def test_the_schema_is_one_of_the_files():
-    assert (ROOT / "docs/reference/kvmha.schema.json").read_text() == schema.schema_text()
+    assert (ROOT / "docs/reference/kvmha.schema.json").read_text() == json_schema.schema_text()

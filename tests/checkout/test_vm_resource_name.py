@@ -9,8 +9,11 @@ from collections.abc import Iterator
 from tests.conftest import ROOT
 
 LIBRARY = ROOT / "_utils" / "kvmha"
-EXEMPT = {"core/names.py", "agents/embedded.py"}  # the second is generated from the shell agents
-OTHER_MEANINGS = {("cli/arguments.py", "vm-")}  # a command, such as vm-backups
+EXEMPT = {
+    "core/names.py",
+    "stack/agents/embedded.py",
+}  # the second is generated from the shell agents
+OTHER_MEANINGS = {("operations/cli/arguments.py", "vm-")}  # a command, such as vm-backups
 PREFIX = re.compile(r"\bvm-")
 FILE_OR_LINK = re.compile(r"[\w/-]+\.(md|json)\b(#[\w-]+)?")
 

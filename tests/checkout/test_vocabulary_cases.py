@@ -8,12 +8,12 @@ from typing import Any
 
 import yaml
 
-from kvmha.corosync import export as corosync_export
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.schema.fields import class_of, fields_of
-from kvmha.schema.xml_fields import kind_key
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import ClusterPart
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import ClusterPart
+from kvmha.model.schema.fields import class_of, fields_of
+from kvmha.model.schema.xml_fields import kind_key
+from kvmha.stack.corosync import export
+from kvmha.stack.corosync import format_conf as corosync_conf
 from tests.conftest import ROOT
 
 FILES = sorted(
@@ -122,7 +122,7 @@ def used_keys() -> set[str]:
             uses.update(used(ClusterPart, data))
     for path in (ROOT / "tests/cases/corosync_export").rglob("*.conf"):
         document = corosync_conf.parse(path.read_bytes().decode(errors="surrogateescape"))
-        uses.update(used(ClusterPart, corosync_export.export(document)))
+        uses.update(used(ClusterPart, export.export(document)))
     return uses
 
 

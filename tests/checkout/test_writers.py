@@ -27,7 +27,7 @@ AMBIGUOUS = {"copy", "remove", "move", "truncate", "rename"}
 
 # file: {call: why it is right there}
 EXCEPTIONS = {
-    "_utils/kvmha/disks/system_io.py": {
+    "_utils/kvmha/stack/disks/disk_io.py": {
         "os.open(path, flags | os.O_CLOEXEC)": "a block device, which ``require`` has seen",
     },
     "_pillar/kvmha_pillar.py": {
@@ -36,14 +36,12 @@ EXCEPTIONS = {
         "draft.unlink": "the draft that this process has made",
         "path.mkdir": "below the master's configuration",
     },
-    "_utils/kvmha/vms/tasks/system_child.py": {"os.open(os.devnull, os.O_RDWR)": "stores nothing"},
-    "_utils/kvmha/vms/guard/system_sandbox.py": {
+    "_utils/kvmha/stack/vms/tasks/child.py": {"os.open(os.devnull, os.O_RDWR)": "stores nothing"},
+    "_utils/kvmha/stack/vms/guard/sandbox.py": {
         "folder.mkdir": "a mount point in a tmpfs that no other process sees",
         "inside.touch": "a mount point in a tmpfs that no other process sees",
     },
-    "_utils/kvmha/vms/system_lock.py": {
-        "stream.truncate": "on a file that files.opened has opened"
-    },
+    "_utils/kvmha/stack/vms/lock.py": {"stream.truncate": "on a file that files.opened has opened"},
     "lab/supervisor.py": {"disk.truncate": "on a file that files.opened has opened"},
     "lab/san.py": {"stream.truncate": "on a file that files.opened has opened"},
     "lab/images.py": {

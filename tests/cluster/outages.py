@@ -13,8 +13,8 @@ from itertools import combinations
 
 from kvmha.core import files
 from kvmha.core.wait import pause
-from kvmha.notifications.desired import UNIT
-from kvmha.notifications.system_state import STATE
+from kvmha.stack.notifications.desired import UNIT
+from kvmha.stack.notifications.state_file import STATE
 from lab import control
 from lab.model import MASTER_ADDRESS
 from tests.cluster import uplinks

@@ -12,14 +12,14 @@ import salt.minion
 from salt.exceptions import CommandExecutionError
 from salt.utils.args import parse_input
 
-from kvmha.compat import system_functions
+from kvmha.compat import functions
 from kvmha.core.runner import Result, Runner
-from kvmha.deployment import system_failover
-from kvmha.jobs import system_lock
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.storage import system_marks
-from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.domain import desired as domain_desired
+from kvmha.jobs import lock
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.deployment import system_failover
+from kvmha.operations.vm.adoption import local_domain
+from kvmha.stack.storage import marks
+from kvmha.stack.vms.domain import desired as domain_desired
 from tests.conftest import ROOT
 from tests.fleet.minions import finished_job
 from tests.simulated.conftest import site_with  # noqa: F401 - a fixture
@@ -62,13 +62,11 @@ def site(site_with):  # noqa: F811
 @pytest.fixture
 def master(site, monkeypatch):
     """Yield the functions of a master that has the cluster of ``site`` in its pillar."""
-    monkeypatch.setattr(
-        system_functions, "Master", functools.partial(Master, simulation=site.world())
-    )
+    monkeypatch.setattr(functions, "Master", functools.partial(Master, simulation=site.world()))
     opts = {"conf_file": str(site.home / "master"), "cachedir": str(site.home / "cache")}
     opts |= {"pki_dir": str(site.home.parent / "pki"), "pillar_roots": {}, "__role": "master"}
     yield Functions(site.document, id="master", quiet=True, **opts)
-    system_lock.release()
+    lock.release()
 
 
 @pytest.fixture
@@ -79,7 +77,7 @@ def node(example):
 def test_each_former_function_is_called_by_a_test():
     here = Path(__file__)
     tests = here.read_text() + here.with_name("calls.yaml").read_text()
-    assert [name for name in system_functions.FUNCTIONS if not re.search(rf"{name}\b", tests)] == []
+    assert [name for name in functions.FUNCTIONS if not re.search(rf"{name}\b", tests)] == []
 
 
 def test_a_healthy_cluster_passes_the_checks(master, site):
@@ -183,7 +181,7 @@ def test_a_failover_is_proven_once_and_only_by_its_plan(master, example, monkeyp
 
 
 def test_the_preview_of_a_deployment_has_the_keys_of_a_report(master, site, monkeypatch):
-    simulated = system_functions.Master(master.opts, {"kvmha": site.document})
+    simulated = functions.Master(master.opts, {"kvmha": site.document})
     monkeypatch.setattr(Master, "load", lambda *_, **__: simulated)
     answer = master.load("_runners", "kvmha.deploy")(test=True)
     assert (answer["retcode"], answer["test"], answer["failures"]) == (0, True, [])
@@ -231,7 +229,7 @@ def test_fence_needs_confirm_in_both_orders(node, programs, words):
 
 def test_place_takes_both_orders(node, example, monkeypatch, tmp_path):
     xml = (ROOT / "tests/cases/adopt/running_goes_on_live/domain.xml").read_text()
-    monkeypatch.setattr(adopt_system, "xml", lambda *_, **__: xml)
+    monkeypatch.setattr(local_domain, "xml", lambda *_, **__: xml)
     monkeypatch.setattr(domain_desired, "xml_path", lambda _, vm: str(tmp_path / vm.name))
     item = {"name": "old1", "memory": "64MiB"}
     spec, place = example("lab") | {"vms": [item]}, node["kvmha_adopt.place"]
@@ -255,7 +253,7 @@ def test_place_takes_both_orders(node, example, monkeypatch, tmp_path):
 def test_observe_writes_its_mark_and_returns_only_the_aspects_asked_for(
     node, monkeypatch, tmp_path
 ):
-    monkeypatch.setattr(system_marks, "_mounted", lambda _: {"vmstore": str(tmp_path)})
+    monkeypatch.setattr(marks, "_mounted", lambda _: {"vmstore": str(tmp_path)})
     seen = node.type("kvmha_view.observe aspects=[marks,colour] mark=monday")
     assert list(seen) == ["marked", "marks", "colour"]
     assert seen["marks"]["vmstore"]["ha-host1"] == seen["marked"]["vmstore"] != ""

@@ -11,10 +11,10 @@ from salt.exceptions import CommandExecutionError
 
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.operations.node_removal.system_node import Departure
-from kvmha.operations.patch.system_node import Updated
-from kvmha.vms.adopt.desired import Observed, Reach
-from kvmha.vms.domain.pillar_entry import PathFacts
+from kvmha.operations.host.patch.on_node import Updated
+from kvmha.operations.host.removal.on_node import Departure
+from kvmha.operations.vm.adoption.desired import Observed, Reach
+from kvmha.stack.vms.domain.pillar_entry import PathFacts
 from scripts.salt_functions import modules
 from tests.compat.test_adapters import Functions, node, programs  # noqa: F401 - fixtures
 from tests.conftest import ROOT
@@ -97,7 +97,7 @@ def test_arguments_keys_and_confirmation(node, programs, monkeypatch, tmp_path, 
         return result
 
     monkeypatch.setattr(owner, name, standin)
-    monkeypatch.setattr("kvmha.observing.facts.system_incidents.RECORDS", tmp_path)
+    monkeypatch.setattr("kvmha.observing.readers.incidents.RECORDS", tmp_path)
     if "confirm" in command:
         assert "would" in node.type(f"{module}.{command} test=True")
         with pytest.raises(CommandExecutionError, match="not confirmed"):
@@ -125,7 +125,9 @@ def test_a_remote_document_names_no_file(example, changed, programs, tmp_path): 
     with pytest.raises(CommandExecutionError, match="only in local calls"):
         remote["kvmha_backup.collect"](spec)
     with pytest.raises(CommandExecutionError, match="only in local calls"):
-        remote["kvmha_job.look"]("adoption.system_salt_differences.differences", {"document": spec})
+        remote["kvmha_job.look"](
+            "operations.cluster.adoption.differences.differences", {"document": spec}
+        )
     assert programs == []
 
 

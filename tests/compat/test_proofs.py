@@ -1,7 +1,7 @@
 """A failover that an earlier release proved stays proven until the pillar changes.
 
 ``proofs/RELEASE.json`` has what the code of that release makes of each pillar in this folder. If a
-new pillar key fails this test, add it to ``_LATER`` in ``compat/schema_first_release.py``.
+new pillar key fails this test, add it to ``_LATER`` in ``model/first_release.py``.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kvmha.observing.facts.failover_result import doubts
-from kvmha.pillar import load
+from kvmha.stack.fencing.failover_result import doubts
+from kvmha.stack.pillar import load
 
 HERE = Path(__file__).parent
 CASES = [

@@ -15,13 +15,13 @@ from lxml import etree
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired_xml as cib_codec
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
-from kvmha.resources import system as resources_system
+from kvmha.stack.pacemaker import desired_xml
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_apply as resources_system
 from tests.support import round_trip
 
 ROOT = Path(__file__).parents[2]
@@ -42,7 +42,7 @@ def originals() -> tuple[bytes, ...]:
 def examples() -> tuple[cib.DesiredCib, ...]:
     """Return what examples want of a CIB, for any CIB they may meet."""
     read = [yaml.safe_load(path.read_text()) for path in (ROOT / "pillar/examples").glob("*.sls")]
-    return tuple(build.build(load(data["kvmha"]), "external/sbd") for data in read)
+    return tuple(desired.build(load(data["kvmha"]), "external/sbd") for data in read)
 
 
 def broken(random: Random) -> bytes:
@@ -62,9 +62,9 @@ def attempt(random: Random) -> str:
     text = str(etree.tostring(root, encoding="unicode"))
     with contextlib.suppress(InvalidInput):  # an id may be somebody else's there
         cib_merge.edit(text, random.choice(examples()))
-    pillar = json.loads(json.dumps({"cib": cib_codec.export(root)}))
+    pillar = json.loads(json.dumps({"cib": desired_xml.export(root)}))
     part = load_part(pillar)
-    same, changes, notes = cib_merge.edit(text, build.of_words(part.cib))
+    same, changes, notes = cib_merge.edit(text, desired.of_words(part.cib))
     assert same == text, f"the export changes its own CIB: {changes[0].text()}"
     assert not notes, f"the export leaves something out: {notes[0]}"
     made = round_trip.laid_into_nothing(text, pillar)
@@ -79,7 +79,7 @@ def attempt_plan(random: Random) -> str:
         path = Path(folder, "cib.xml")
         path.write_bytes(broken(random))
         exported = load_part({"cib": resources_system.export(Runner(), {}, str(path))})
-        assert not resources.plan(Runner(), build.of_words(exported.cib), str(path))
+        assert not resources.plan(Runner(), desired.of_words(exported.cib), str(path))
         resources.plan(Runner(), random.choice(examples()), str(path))
     return "planned"
 

@@ -11,15 +11,15 @@ from typing import Any
 
 import yaml
 
-from kvmha.corosync import desired as build_corosync
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.spec.part import is_part
-from kvmha.vms.domain import desired as domain
+from kvmha.model.part import is_part
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.vms.domain import desired as domain
 
 ROOT = Path(__file__).parents[2]
 NASTY: tuple[Any, ...] = (
@@ -62,17 +62,19 @@ def attempt(random: Random) -> str:
         break_one(data, random)
     if is_part(data):
         part = load_part(data)
-        desired = build.of_words(part.cib, unmanaged=part.unmanaged)
+        desired = resources_desired.of_words(part.cib, unmanaged=part.unmanaged)
         merged(desired)
         return "accepted as a part"
     spec = load(data)
-    corosync_conf.render(build_corosync.build(spec))
+    corosync_conf.render(corosync_desired.build(spec))
     sbd.settings(spec)
     sbd.dropin(spec)
     for vm in spec.vms:
         domain.desired_xml(spec, vm, domain.Observed())
-    for part_name in build.PARTS:
-        merged(build.build(spec, random.choice(("external/sbd", "fence_sbd")), part_name))
+    for part_name in resources_desired.PARTS:
+        merged(
+            resources_desired.build(spec, random.choice(("external/sbd", "fence_sbd")), part_name)
+        )
     return "accepted"
 
 

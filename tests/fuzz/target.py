@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from kvmha.disks import system_io
+from kvmha.stack.disks import disk_io
 from tests.fuzz.report import ROOT
 
 CASES = ROOT / "tests" / "cases"
@@ -52,7 +52,7 @@ def disk(data: bytes) -> Iterator[Callable[[int, int], bytes]]:
             stream.seek(int(offset, 16))
             stream.write(bytes.fromhex(row.decode()))
         stream.truncate(DISK_SIZE)
-        yield partial(system_io.read, str(path))
+        yield partial(disk_io.read, str(path))
 
 
 @contextmanager

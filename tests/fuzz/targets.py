@@ -12,17 +12,17 @@ from datetime import datetime
 from kvmha.core import marked_block, typed_values, values
 from kvmha.core.address import Address
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync import format_cmap, format_tools
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.system import export_conf
-from kvmha.disks import format_layout, format_sbd
-from kvmha.drills.faults import format_packet_filter
-from kvmha.fencing import format_log, format_stonith_admin
-from kvmha.first_pillar.system_check import check_files
-from kvmha.host import format_fstab, format_hosts, format_sysconfig
-from kvmha.operations.vm_console import format_screenshot
-from kvmha.operations.vm_import import format_ovf, format_vmdk, format_vmx
-from kvmha.pacemaker import (
+from kvmha.operations.cluster.pillar_check.pillar_check import check_files
+from kvmha.operations.drills.faults import format_packet_filter
+from kvmha.operations.vm.console import format_screenshot
+from kvmha.operations.vm.importing import format_ovf, format_vmdk, format_vmx
+from kvmha.stack.corosync import format_cmap, format_tools
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync.corosync import export_conf
+from kvmha.stack.disks import format_layout, format_sbd
+from kvmha.stack.fencing import format_log, format_stonith_admin
+from kvmha.stack.host import format_fstab, format_hosts, format_sysconfig
+from kvmha.stack.pacemaker import (
     desired_xml,
     format_agent,
     format_attrd,
@@ -31,25 +31,24 @@ from kvmha.pacemaker import (
     format_crm_verify,
     format_scores,
 )
-from kvmha.pacemaker.cib import document as cib
-from kvmha.storage import format_health
-from kvmha.storage.gfs2 import format as gfs2
-from kvmha.storage.growth import format as growth
-from kvmha.storage.iscsi import format as iscsi
-from kvmha.storage.lvm import format_conf as lvm_conf
-from kvmha.storage.lvm import format_filter, format_report
-from kvmha.storage.multipath import format as multipath
-from kvmha.storage.ocfs2 import format as ocfs2
-from kvmha.storage.ocfs2 import format_o2cb
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.transfer import format_qcow2
-from kvmha.vm_backup.transfer.clusters import CLUSTER, Clusters
-from kvmha.vms import format_image
-from kvmha.vms.domain import desired_xml as domain_xml
-from kvmha.vms.domain import format as domain
-from kvmha.vms.install import format_grub
-from kvmha.vms.libvirt import format_conf as qemu_conf
-from kvmha.vms.libvirt import format_objects, format_openssh, format_virsh
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.storage import format_health
+from kvmha.stack.storage.gfs2 import format as gfs2
+from kvmha.stack.storage.growth import format as growth
+from kvmha.stack.storage.iscsi import format as iscsi
+from kvmha.stack.storage.lvm import format_conf as lvm_conf
+from kvmha.stack.storage.lvm import format_filter, format_report
+from kvmha.stack.storage.multipath import format as multipath
+from kvmha.stack.storage.ocfs2 import format as ocfs2
+from kvmha.stack.storage.ocfs2 import format_o2cb
+from kvmha.stack.vm_backup.take import format_libvirt
+from kvmha.stack.vm_backup.transfer import format_qcow2
+from kvmha.stack.vm_backup.transfer.clusters import CLUSTER, Clusters
+from kvmha.stack.vms import format_image
+from kvmha.stack.vms.domain import desired_xml as domain_xml
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.install import format_grub
+from kvmha.stack.vms.libvirt import format_conf, format_objects, format_openssh, format_virsh
 from tests.fuzz.target import DISK_SIZE, Target, disk, file, output, saved
 
 TARGETS: dict[str, Target] = {}
@@ -128,8 +127,8 @@ def _sysconfig(text):
 @target("qemu.conf", file)
 def _qemu_conf(text):
     settings = {"user": "qemu", "max_queued": 5, "cgroup_device_acl": "x"}
-    new = edit_holds(text, qemu_conf.parse, qemu_conf.edit, settings)
-    assert not qemu_conf.diff(new, settings)
+    new = edit_holds(text, format_conf.parse, format_conf.edit, settings)
+    assert not format_conf.diff(new, settings)
 
 
 @target("iscsi_record", file)

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
-from kvmha.pillar import load
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.pillar import load
 from lab import cache, chroot, images, needs, recipe, sources, suse
 from lab.api import Lab
 from lab.errors import LabError

@@ -17,12 +17,12 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.operations.vm_snapshot import system_node as snapshots
-from kvmha.pillar import load
-from kvmha.vm_backup.take import system as system_backup
+from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup.take import take
 
 _COMMANDS = re.compile(
     r"qemu-img (?:create|commit|rebase)|snapshot-create|(?:at|de)tach-device|blockcommit|--pivot"
@@ -39,7 +39,7 @@ _JOBS = {
     "snapshot_vm": (snapshots.plan_create, snapshots.create),
     "delete_snapshot": (snapshots.plan_delete, snapshots.delete),
     "revert_vm": (snapshots.plan_revert, snapshots.revert),
-    "backup_vm": (system_backup.plan, system_backup.back_up),
+    "backup_vm": (take.plan, take.back_up),
 }
 
 

@@ -17,16 +17,16 @@ import pytest
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.deployment.decisions import Move
 from kvmha.jobs.run_record import Run
-from kvmha.migration import system_master as system_migration
-from kvmha.migration.system_host import Host as Programs
+from kvmha.jobs.salt_adapter import signed_client
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pillar import load
-from kvmha.resources import vms
-from kvmha.salt_adapter import signed_client
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.operations.deployment.decisions import Move
+from kvmha.operations.vm.migration import on_master as vm_migration
+from kvmha.stack.migration.host import Host as Programs
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import vms
+from kvmha.stack.vms.libvirt import desired
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, options
 from tests.support.real import disks, firmware_hosts, two_libvirts
@@ -98,7 +98,7 @@ class Pair:
         # The master asks only minions that have its pillar.
         with _minions(self.hosts, self.pillar) as minions, pytest.MonkeyPatch.context() as patch:
             patch.setattr(signed_client, "start", Minions({}, minions).start)
-            reasons = "\n".join(system_migration.check_moves(master, [move]))
+            reasons = "\n".join(vm_migration.check_moves(master, [move]))
         print("objections:", reasons or "none")
         return reasons
 
@@ -158,9 +158,9 @@ def _pillar(site: Site) -> dict[str, Any]:
 
 
 def _start(site: Site, pillar: dict[str, Any], number: int) -> str:
-    spec, bare = load(pillar), libvirt_host.Observed()
-    qemu = f'{libvirt_host.desired_qemu_conf(spec, bare)}\nshared_filesystems = ["{site.store}"]\n'
-    lockd = libvirt_host.desired_lockd_conf(spec, bare)
+    spec, bare = load(pillar), desired.Observed()
+    qemu = f'{desired.desired_qemu_conf(spec, bare)}\nshared_filesystems = ["{site.store}"]\n'
+    lockd = desired.desired_lockd_conf(spec, bare)
     texts = {"qemu": shlex.quote(qemu), "lockd": shlex.quote(lockd)}
-    leases = libvirt_host.lockspace(str(site.store))
+    leases = desired.lockspace(str(site.store))
     return _START.format(number=number, uuid=uuid.uuid4(), leases=leases, **texts)

@@ -14,12 +14,12 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.vm_backup.proof import system as system_proof
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store.system_source import find
-from kvmha.vm_backup.take import system as system_backup
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.stack.vm_backup.proof import proof
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store.source import find
+from kvmha.stack.vm_backup.take import take
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt.client import Libvirt
 from tests.support.real.disks import run
 from tests.support.real.saved_vms import Site, tree
 
@@ -34,7 +34,7 @@ def back_up(site: Site, vm: str, name: str, parent: str = "") -> str:
 
 def back_up_running(site: Site, vm: str) -> list[bool]:
     """Make a backup as kvmha does; return for each disk whether it is incremental."""
-    system_backup.back_up(site.here, vm)
+    take.back_up(site.here, vm)
     return [disk.is_incremental for disk in find(site.here.cluster, vm).disks]
 
 
@@ -44,7 +44,7 @@ def restore(site: Site, vm: str, to: str = "") -> dict[str, Any]:
 
 def prove(site: Site, vm: str, backup: str = "") -> dict[str, Any]:
     """Return the proofs in the history afterwards."""
-    attempt = system_proof.prove(site.here, vm, backup)
+    attempt = proof.prove(site.here, vm, backup)
     proofs = store.history(site.here.cluster, site.here.vm(vm)).proofs
     assert proofs.last == attempt
     return to_dict(proofs)

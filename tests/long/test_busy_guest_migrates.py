@@ -14,12 +14,12 @@ from contextlib import ExitStack
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.migration import system_master as system_migration
-from kvmha.pillar import load
-from kvmha.resources import vms
-from kvmha.salt_adapter import signed_client
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.domain import desired
+from kvmha.jobs.salt_adapter import signed_client
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.vm.migration import on_master as migration
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import vms
+from kvmha.stack.vms.domain import desired
 from lab import linux_guest
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, options
@@ -106,7 +106,7 @@ def matrix(cluster, pillar, monkeypatch):
         patch = stack.enter_context(monkeypatch.context())
         patch.setattr(signed_client, "start", Minions({}, minions).start)
         opts = options(cluster.folder, MASTER, {"kvmha": pillar}, test=False)
-        return system_migration.matrix(Master(opts, {"kvmha": pillar}))
+        return migration.matrix(Master(opts, {"kvmha": pillar}))
 
 
 def agent(cluster, spec, action, host):

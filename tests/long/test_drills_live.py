@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from kvmha.core.wait import eventually
-from kvmha.drills import scenarios
+from kvmha.operations.drills import scenarios
 from lab.shell import PATIENCE
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, holders, steps
 from tests.cluster.story import Story, background

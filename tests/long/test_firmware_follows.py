@@ -15,13 +15,13 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kvmha.adoption import system_master_vm as adopt
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.salt_adapter import signed_client
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
+from kvmha.jobs.salt_adapter import signed_client
+from kvmha.operations.vm.adoption import on_master as adoption
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
 from lab import firmware_guest
 from tests.fleet.minions import Minions
 from tests.salt.conftest import options
@@ -94,7 +94,7 @@ class Guest:
         draft = Path(self.cluster.folder, "draft.xml")
         root = domain.build(spec, spec.vms[0])
         root.remove(root.find("metadata"))
-        draft.write_text(documents.render(root))
+        draft.write_text(domain_format.render(root))
         self.second.run(
             f"mkdir -p {self.folder}; truncate -s 1M {self.folder}/disk0.raw; "
             f"install -m 600 {draft} {path}"
@@ -222,7 +222,7 @@ def test_an_adopted_vm_keeps_both(guest, live):
     vm.stores("mine")
     processes = vm.processes(vm.first)
 
-    done = vm.cluster.master().call(adopt.apply, vm=vm.name, live=live, confirm=vm.name)
+    done = vm.cluster.master().call(adoption.apply, vm=vm.name, live=live, confirm=vm.name)
     said = Plan.from_dict(done).text()
     print(said)
     item = re.search("for the pillar, under vms: (.*)", said)[1]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.history.system_store import FOLDER
+from kvmha.stack.history.store import FOLDER
 from tests.cluster.storage_loss import recover
 from tests.long.day_two import run
 

@@ -17,11 +17,12 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.wait import eventually, pause
-from kvmha.notifications import desired, system_watcher
-from kvmha.notifications.look import Look
-from kvmha.notifications.schema import Mail, Notifications
-from kvmha.pillar import load_part
-from kvmha.resources.agents import storage_watch, virtual_domain
+from kvmha.model.notifications import Mail, Notifications
+from kvmha.stack.notifications import desired
+from kvmha.stack.notifications.look import Look
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources.agents import storage_watch, virtual_domain
+from kvmha.unattended.watcher import watcher
 from tests.conftest import ROOT
 from tests.support import receivers
 from tests.support.real.cluster_of_three import BRIDGE, HOSTS, Three, cib_with
@@ -56,19 +57,19 @@ class Watched(Three):
         settings = desired.Settings("alpha", name, notifications, {"secret:hook": self.servers.url})
         text = desired.files(settings)[desired.SETTINGS]
         files.write(files.below(root, desired.SETTINGS), text)
-        files.remove(files.below(root, system_watcher.MEMORY))
-        files.write(files.below(root, system_watcher.BOOT_ID), str(time.time()))
+        files.remove(files.below(root, watcher.MEMORY))
+        files.write(files.below(root, watcher.BOOT_ID), str(time.time()))
         super().boot(
             name,
             f"mkdir -p {root}/var; ln -sfT /var/log {root}/var/log; "
-            f"ln -s /dev/zero /run/disk; {sys.executable} -m {system_watcher.__name__} {root} &",
+            f"ln -s /dev/zero /run/disk; {sys.executable} -m {watcher.__name__} {root} &",
             STORAGE_WATCH=storage_watch.SCRIPT.replace(" iflag=direct", ""),
             PYTHONPATH=str(ROOT / "_utils"),
         )
 
     def look(self):
         """Return what the first host that is on sees."""
-        return Look.of(time.time(), *system_watcher.observe(self.on()))
+        return Look.of(time.time(), *watcher.observe(self.on()))
 
     def until(self, holds) -> None:
         """Wait until ``holds`` for a look."""

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from kvmha.vms.domain import format as domain
+from kvmha.stack.vms.domain import format as domain
 from lab import guest, linux_guest
 from tests.conftest import ROOT
 from tests.support.real import disks, firmware_hosts, two_libvirts

@@ -24,16 +24,15 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system as host
-from kvmha.pillar import load
-from kvmha.storage import system_answers
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms.domain import format as documents
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.domain import system_live, system_offers
-from kvmha.vms.domain.live import live
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import running_disks
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import system_definition, system_live, system_offers
+from kvmha.stack.vms.domain.live import live
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
 from lab import guest, linux_guest
 from tests.contract.stack.vms.libvirt.test_states import GRAINS, ROOT, no_log_kept_for_later
 from tests.contract.stack.vms.test_running_disks import Dying
@@ -103,7 +102,7 @@ class Node:
         return done
 
     def pending(self) -> dict[str, tuple[str, ...]]:
-        return vm_files.pending(Runner(), load(self.pillar))
+        return system_definition.pending(Runner(), load(self.pillar))
 
     def virsh(self, *arguments: str) -> str:
         return Runner().run(["virsh", "-q", "-c", self.uri, *arguments], timeout=300).stdout
@@ -155,7 +154,7 @@ def started(example, changed, tmp_path_factory):
     network = NETWORK + SWITCH * bool(shutil.which("ovs-vsctl"))
     with pytest.MonkeyPatch.context() as patch, private(folder, QEMU_CONF, network) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
-        patch.setattr(system_answers, "before_reading", lambda *_: None)
+        patch.setattr(answers, "before_reading", lambda *_: None)
         patch.setattr(system_offers, "SYSTEM", uri)
         patch.setattr(running_disks, "any_runs", lambda _: True)
         patch.setattr(Libvirt, "__init__", partialmethod(Libvirt.__init__, uri=uri, backend=VIRSH))
@@ -201,9 +200,9 @@ def test_a_processor_comes_but_an_emulated_one_does_not_go(node):
     assert node.deploy().pending and node.run().pending == ("web1",)
     node.sees(online, "3")
 
-    accelerated = documents.parse(node.virsh("dumpxml", "web1"))
+    accelerated = domain_format.parse(node.virsh("dumpxml", "web1"))
     accelerated.set("type", "kvm")
-    desired = documents.parse((node.folder / "vmstore/web1/web1.xml").read_text())
+    desired = domain_format.parse((node.folder / "vmstore/web1/web1.xml").read_text())
     assert [step.arguments for step in live("web1", accelerated, desired).steps] == [("2",)]
     desired.find("vcpu").set("current", "1")
     assert not live("web1", accelerated, desired).steps, "it has booted with two"
@@ -318,10 +317,13 @@ def test_a_highstate_waits_for_the_node_that_writes_the_xml(node, monkeypatch):
         patch.setattr(system_live, "WRITE_SECONDS", 0)
         assert "not updated yet" in node.states()["libvirt_domain.running_updated"]("x")["comment"]
     node.has_disks(3, 32)
-    spec, minion = load(node.pillar), vm_files.Minion("ha-host2", str, str, print, lambda _: print)
+    spec, minion = (
+        load(node.pillar),
+        system_definition.Minion("ha-host2", str, str, print, lambda _: print),
+    )
     arguments = (Runner(), minion, spec, spec.vms[1], None)
     update = node.states()["libvirt_domain.running_updated"]
-    (writer := threading.Timer(5, vm_files.apply, arguments, {"live": False})).start()
+    (writer := threading.Timer(5, system_definition.apply, arguments, {"live": False})).start()
     result = update("x")
     writer.join()
     assert result["result"] and result["changes"], result["comment"]

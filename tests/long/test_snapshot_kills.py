@@ -17,9 +17,8 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.wait import eventually
-from kvmha.jobs import system_vm_power as power
-from kvmha.operations.vm_snapshot import system_node as node
-from kvmha.vms import system_freeze
+from kvmha.operations.vm.snapshot import on_node as node
+from kvmha.stack.vms import freezes, vm_power
 from lab import linux_guest
 from tests.long import job_steps
 from tests.support.real import agent_guest
@@ -114,7 +113,7 @@ def delete(site: Site, name: str = "one") -> Callable[[], object]:
 
 def test_the_guest_is_quiesced_and_its_pauses_are_reported(site):
     def missing() -> str:
-        return system_freeze.why_not(site.here.vm("web1"), site.guest.root())
+        return freezes.why_not(site.here.vm("web1"), site.guest.root())
 
     eventually(missing, timeout=300)
     print(f"\n{create(site)().text()}")
@@ -148,7 +147,7 @@ def test_reverting(site, tmp_path, monkeypatch):
     last = acknowledged(site)
     shutil.copytree(site.home, tmp_path / "before")
     start_paused()
-    monkeypatch.setattr(power, "start", start_paused)
+    monkeypatch.setattr(vm_power, "start", start_paused)
     revert()
     then = on_disk(site, last)
     assert 0 < then < last

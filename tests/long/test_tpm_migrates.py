@@ -11,9 +11,9 @@ from contextlib import contextmanager
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
 from lab import firmware_guest
 from tests.long.linked_hosts import linked, version
 from tests.support.real.firmware_hosts import VIRSH
@@ -112,8 +112,8 @@ def test_a_tpm_that_was_moved_under_the_guest_is_refused_until_the_next_start():
         root = domain.build(spec, spec.vms[0])  # leaves the state where libvirt keeps it
         root.remove(root.find("metadata"))
         # Unless it is asked for variables, libvirt selects Debian's firmware for AMD SEV.
-        documents.add(root.find("os"), "loader", stateless="no")
-        (pair.site.folder / "tpm1.xml").write_text(documents.render(root))
+        domain_format.add(root.find("os"), "loader", stateless="no")
+        (pair.site.folder / "tpm1.xml").write_text(domain_format.render(root))
         first.run(
             f"mkdir {pair.folder}; truncate -s 1M {pair.folder}/disk0.raw; "
             f"install -m 600 {pair.site.folder}/tpm1.xml {pair.folder}"

@@ -20,8 +20,8 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.operations.vm_tasks.system_node import vacate
-from kvmha.vm_backup.transfer import system_save
+from kvmha.operations.vm.tasks.on_node import vacate
+from kvmha.stack.vm_backup.transfer import save
 from lab import linux_guest
 from tests.support.backup_site import Site, run, site
 from tests.support.real import agent_guest
@@ -112,7 +112,7 @@ def back_up_and_die(vm: Site, step: str, *others: int) -> None:
 
     if (child := os.fork()) == 0:
         try:
-            job, system_save.save = os.getpid(), fatal(system_save.save)
+            job, save.save = os.getpid(), fatal(save.save)
             Runner.run, Runner.follow = fatal(Runner.run), fatal(Runner.follow)
             files.write, files.rename = fatal(files.write), fatal(files.rename)
             vm.back_up()
@@ -166,8 +166,8 @@ def test_maintenance_cleans_up_after_a_killed_backup(vm, monkeypatch):
     before = vm.verify() or [vm.back_up().name]
     back_up_and_die(vm, "export begun")
     assert "a job" in vm.leftovers()
-    monkeypatch.setattr("kvmha.vms.system_backup_state._folders", lambda _: [("journal", vm.files)])
-    monkeypatch.setattr("kvmha.vms.tasks.system._LEAVING", vm.folder / "paused")
+    monkeypatch.setattr("kvmha.stack.vms.backup_state._folders", lambda _: [("journal", vm.files)])
+    monkeypatch.setattr("kvmha.stack.vms.tasks.tasks._LEAVING", vm.folder / "paused")
     vacate(vm.here, "for a maintenance")
     assert vm.leftovers() == [".partial"]
     (vm.folder / "paused").unlink()

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from kvmha.core.allowance import Allowance
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired
-from kvmha.resources import system as resources_system
-from kvmha.resources import system_removal as removal
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import system_removal as removal
 from tests.support.real.cluster_of_one import Inside, started
 
 # A stop ends only when both have begun, and the user was told so.

@@ -11,7 +11,7 @@ import pytest
 import salt.loader
 import salt.utils.args
 
-from kvmha.salt_adapter.arguments import unknown
+from kvmha.jobs.salt_adapter.arguments import unknown
 from tests.conftest import ROOT
 from tests.manual.pages import PAGES, cli_examples, commands
 from tests.salt.conftest import MASTER, options

@@ -7,10 +7,10 @@ import re
 import yaml
 from markdown_it import MarkdownIt
 
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load
-from kvmha.resources import desired as pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
 from tests.checkout.test_manuals import MANAGED
 from tests.manual.pages import PAGES
 from tests.support.check_all import check_all
@@ -29,5 +29,5 @@ def test_pillars_on_all_pages_load_and_build(text, example):
     pillar = yaml.safe_load(text)["kvmha"]
     is_whole = {"cluster", "nodes", "fencing"} <= pillar.keys()
     spec = load(pillar if is_whole else example("three_node") | {"validate": {}} | pillar)
-    desired = pacemaker.build(spec, "external/sbd", secrets={"ipmi1": "x"})
+    desired = resources_desired.build(spec, "external/sbd", secrets={"ipmi1": "x"})
     assert cib_merge.edit(cib.EMPTY, desired)[1]

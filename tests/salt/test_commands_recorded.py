@@ -14,12 +14,12 @@ import pytest
 from kvmha.core import files, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.history import caller
-from kvmha.history.system_store import Store
-from kvmha.pillar import load
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter.modules import disruptive
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter import commands
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import disruptive
+from kvmha.stack.history import caller
+from kvmha.stack.history.store import Store
+from kvmha.stack.pillar import load
 from salt import payload
 from tests.salt.conftest import ROOT
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 import salt.output
 
-from kvmha.salt_adapter.node_states import joined
+from kvmha.jobs.salt_adapter.node_states import joined
 from tests.salt.conftest import MASTER
 
 

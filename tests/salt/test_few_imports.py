@@ -10,9 +10,9 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from benchmarks.vms_inside import document
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.pillar.document import digest
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pillar.document import digest
 from tests.salt.conftest import ROOT
 
 _PROGRAM = """
@@ -39,17 +39,19 @@ def test_loading_all_runners_imports_no_command():
 
 def test_a_node_reads_its_pillar_for_a_look_with_few_modules():
     pillar = {"kvmha": document(3)}
-    read = f"from kvmha.pillar import load_own; load_own({pillar}, rules=False)"
+    read = f"from kvmha.stack.pillar import load_own; load_own({pillar}, rules=False)"
     names = imported("_modules/kvmha_job.py", read)
-    assert "kvmha.pillar.validate" not in names
+    assert "kvmha.stack.pillar.validate" not in names
     assert 0 < len(names) <= 140
 
 
 def test_the_basic_aspects_import_no_other_reader():
-    names = imported("_modules/kvmha_job.py", "import kvmha.observing.facts.system")
+    names = imported("_modules/kvmha_job.py", "import kvmha.observing.readers.on_node")
     readers = {it.reader for it in Aspect if f"kvmha.observing.facts.system_{it.reader}" in names}
     assert readers == {"basic"}
-    assert not [it for it in names if it.startswith(("kvmha.storage.system", "kvmha.disks.system"))]
+    assert not [
+        it for it in names if it.startswith(("kvmha.stack.storage.storage", "kvmha.disks.system"))
+    ]
 
 
 @looks
@@ -64,13 +66,13 @@ def acting_stand_in(here: NodeContext) -> str:
 
 def test_only_a_look_with_the_masters_digest_skips_the_rules(modules, monkeypatch):
     for name, step in (("peek", looking_stand_in), ("poke", acting_stand_in)):
-        monkeypatch.setattr(f"kvmha.pillar.system_salt.{name}", step, raising=False)
+        monkeypatch.setattr(f"kvmha.stack.pillar.system_salt.{name}", step, raising=False)
     data = document(1)
     data["nodes"][1]["id"] = 1
     salt = modules("ha-host1", {"kvmha": data}, test=False)
     look, act = salt["kvmha_job.look"], salt["kvmha_job.act"]
-    assert look("pillar.system_salt.peek", spec=digest(data))["result"] == "ha-host1"
+    assert look("stack.pillar.system_salt.peek", spec=digest(data))["result"] == "ha-host1"
     with pytest.raises(CommandExecutionError, match=r"nodes\[1\]\.id"):
-        look("pillar.system_salt.peek")
+        look("stack.pillar.system_salt.peek")
     with pytest.raises(CommandExecutionError, match=r"nodes\[1\]\.id"):
-        act("pillar.system_salt.poke", spec=digest(data), confirm="alpha")
+        act("stack.pillar.system_salt.poke", spec=digest(data), confirm="alpha")

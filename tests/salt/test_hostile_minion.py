@@ -14,9 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.waiting import UNSIGNED
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.waiting import UNSIGNED
 from tests.salt import live
 from tests.salt.forger import AWAY, forging
 from tests.salt.hostile import attack

@@ -23,9 +23,9 @@ from salt.utils.dicttrim import trim_dict
 from benchmarks.vms_inside import deploy, document
 from kvmha.core import files
 from kvmha.core.garbage import seldom_collected
-from kvmha.host import format_fstab
-from kvmha.salt_adapter.signed_client import SignedClient
-from kvmha.vms.domain import merge
+from kvmha.jobs.salt_adapter.signed_client import SignedClient
+from kvmha.stack.host import format_fstab
+from kvmha.stack.vms.domain import merge
 from tests.salt.conftest import ROOT
 
 

@@ -8,12 +8,10 @@ from pathlib import Path
 import pytest
 import salt.loader
 
-from kvmha.host import system as host
-from kvmha.migration import system_master as master_migration
-from kvmha.salt_adapter.system_salt_world import SaltWorld
-from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt import desired_migration as migration_access
-from kvmha.vms.libvirt import system_openssh as openssh
+from kvmha.jobs.salt_adapter.world import SaltWorld
+from kvmha.operations.vm.migration import on_master as master_migration
+from kvmha.stack.host import host
+from kvmha.stack.vms.libvirt import desired, desired_migration, openssh
 from tests.fleet.minions import finished_job
 from tests.salt.conftest import MASTER, ROOT
 
@@ -53,7 +51,7 @@ def homes_of_nodes(tmp_path, monkeypatch):
         home = tmp_path / node
         home.mkdir(exist_ok=True)
         monkeypatch.setattr(openssh, "_home", lambda _user: str(home))
-        monkeypatch.setattr(migration_access, "KNOWN_HOSTS", str(home / "known_hosts"))
+        monkeypatch.setattr(desired_migration, "KNOWN_HOSTS", str(home / "known_hosts"))
         return home
 
     return become
@@ -261,7 +259,7 @@ def test_leases_get_their_folder_on_the_mounted_filesystem(
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
     ret = made("leases")
     assert ret["result"] is (None if test else True), ret["comment"]
-    assert Path(libvirt_host.lockspace(str(mount))).is_dir() is not test
+    assert Path(desired.lockspace(str(mount))).is_dir() is not test
     if not test:
         assert made("leases")["changes"] == {}
 

@@ -14,7 +14,7 @@ import salt.loader
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.cib import document as cib_documents
+from kvmha.stack.pacemaker.cib import document as cib_documents
 
 SECRET, WRONG = "tr0ub4dor", "hunter2xy"
 

@@ -12,14 +12,12 @@ from pathlib import Path
 import pytest
 import salt.loader
 
-from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.plan import Plan
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_packages
-from kvmha.jobs.system_node_plan import survey
-from kvmha.pacemaker.cib.document import EMPTY
+from kvmha.operations.deployment.system_node_plan import survey
+from kvmha.stack import node_calls
+from kvmha.stack.host import host, kernel, packages
+from kvmha.stack.pacemaker.cib.document import EMPTY
 from tests.salt.conftest import MASTER
 
 
@@ -121,7 +119,7 @@ def test_installed_packages_wait_for_the_reboot_into_their_kernel(
     newer = tmp_path / "lib/modules/99.1-default"
     newer.mkdir(parents=True)
     (newer / "modules.dep").write_text("kernel/fs/dlm/dlm.ko:\n")
-    monkeypatch.setattr(system_packages, "plan", lambda *_: Plan())
+    monkeypatch.setattr(packages, "plan", lambda *_: Plan())
     here = partial(kernel.refuse_until_reboot, root=tmp_path)
     monkeypatch.setattr(kernel, "refuse_until_reboot", here)
     ret = states_of(make_opts("ha-host1", pillar))["kvmha.packages_installed"]("packages")

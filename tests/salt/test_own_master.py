@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 import salt.version
 
-from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store
-from kvmha.corosync import desired, format_conf
-from kvmha.pillar import load
+from kvmha.jobs.seal import Keys
+from kvmha.operations.cluster.config_backup.store import Store
+from kvmha.stack.corosync import desired, format_conf
+from kvmha.stack.pillar import load
 from tests.salt.own_master import NODE, Site, free_port
 from tests.support.new_master_page import commands, follow
 

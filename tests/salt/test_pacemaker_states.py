@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import salt.loader
 
-from kvmha.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import document as cib
 
 SECRET = "hunter2-and-more"
 SPEC = {

@@ -11,7 +11,7 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.secrets import HIDDEN
-from kvmha.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import document as cib
 
 SECRETS = {
     "ipmi": "PLANTED_IPMI_9",

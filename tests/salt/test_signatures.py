@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.salt_adapter.signatures import checker, signer
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.signatures import checker, signer
 
 
 @pytest.fixture

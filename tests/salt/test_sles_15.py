@@ -7,9 +7,9 @@ import pytest
 from kvmha.core import runner
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.corosync import system as corosync
-from kvmha.jobs import system_node_plan
-from kvmha.pillar import load
+from kvmha.operations.deployment import system_node_plan
+from kvmha.stack.corosync import corosync
+from kvmha.stack.pillar import load
 from tests.salt.conftest import GRAINS, ROOT
 
 TOOLS = ("corosync", "corosync-cfgtool", "corosync-cmapctl", "corosync-quorumtool")

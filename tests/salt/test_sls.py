@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.salt.conftest import GRAINS, MASTER, ROOT
 from tests.support.check_all import check_all
 

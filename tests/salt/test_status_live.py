@@ -15,9 +15,9 @@ from pathlib import Path
 import pytest
 from salt.utils.event import get_master_event
 
-from kvmha.jobs.system_nodes import Nodes, Wait
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.nodes import Nodes, Wait
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.stack.pillar import load
 
 pytestmark = pytest.mark.slow
 SILENT = "silent=10"  # more than a node needs on a busy machine

@@ -6,11 +6,11 @@ import inspect
 from typing import Any
 
 from kvmha.core.plan import Plan
-from kvmha.deployment.stages import RESTART, rows, steps
-from kvmha.deployment.steps import NodeSls
-from kvmha.observing.facts import system_host
-from kvmha.pillar import load_own
-from kvmha.pillar.document import PLANNED, digest
+from kvmha.observing.readers import host
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import PLANNED, digest
+from kvmha.stack.stages.stages import RESTART, rows, steps
+from kvmha.stack.stages.steps import NodeSls
 from tests.salt.test_sls import EXAMPLES, compiled, minions_of
 from tests.support.check_all import check_all
 
@@ -59,7 +59,7 @@ def planned_by_states(made: Any, names: list[str]) -> list[tuple[str, tuple[str,
 
 @check_all("name", EXAMPLES)
 def test_steps_are_those_of_the_states(name, example, compiler, monkeypatch):
-    monkeypatch.setattr(system_host, "disks_awaited", lambda _: [])  # as if all were there
+    monkeypatch.setattr(host, "disks_awaited", lambda _: [])  # as if all were there
     document = example(name)
     pillar = {"kvmha": document, "kvmha_locking": "virtlockd"}
     made, spec = compiler(minions_of(document)[0], pillar), load_own(pillar)

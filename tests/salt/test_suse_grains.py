@@ -6,7 +6,7 @@ import pytest
 from salt.grains import core
 
 from kvmha.core.errors import KvmhaError
-from kvmha.host import platforms
+from kvmha.stack.host import platforms
 
 SLES_15 = ("SLES 15", 2)
 SLES_16 = ("SLES 16", 3, "virtqemud")

@@ -9,8 +9,8 @@ import pytest
 from salt.config import client_config, minion_config
 
 from kvmha.core.wait import eventually
-from kvmha.salt_adapter.progress_events import TAG, heard
-from kvmha.salt_adapter.signatures import signer
+from kvmha.jobs.salt_adapter.progress_events import TAG, heard
+from kvmha.jobs.salt_adapter.signatures import signer
 from tests.salt import live
 from tests.salt.hostile import attack
 from tests.support.terminal import Terminal

@@ -9,15 +9,15 @@ from typing import Any
 from lxml.builder import E
 
 from kvmha.core import xml_text
-from kvmha.corosync import format_conf
-from kvmha.fencing.schema import Fencing
-from kvmha.pacemaker import format_crm_mon, format_crm_simulate
-from kvmha.pacemaker.cib import document, history, merge, settings
-from kvmha.pacemaker.cib.history import KEEP
-from kvmha.resources import desired as resources_desired
-from kvmha.resources.transition import system_simulation as system_simulate
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import Fencing
+from kvmha.model.vms import Vm
+from kvmha.stack.corosync import format_conf
+from kvmha.stack.pacemaker import format_crm_mon, format_crm_simulate
+from kvmha.stack.pacemaker.cib import document, history, merge, settings
+from kvmha.stack.pacemaker.cib.history import KEEP
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources.transition import simulation as transition_simulation
 from tests.simulated import cib_tools, sbd_model
 from tests.simulated.corosync_settings import Settings, conf_of
 
@@ -137,12 +137,14 @@ class Cluster:
         host = self.hosts[name]
         if not any(other.pacemaker for other in self.hosts.values()):
             for other in self.hosts:
-                self.cib = system_simulate.with_failed(self.cib, other)
+                self.cib = transition_simulation.with_failed(self.cib, other)
         if not host.running:
             host.sbd.start()
         host.running, host.pacemaker = host.running or host.written, True
-        probed = system_simulate.with_down(self.cib, name)  # nothing is active on a node that joins
-        self._membership_changed(system_simulate.with_up(probed, name))
+        probed = transition_simulation.with_down(
+            self.cib, name
+        )  # nothing is active on a node that joins
+        self._membership_changed(transition_simulation.with_up(probed, name))
 
     def stop_pacemaker(self, name: str) -> None:
         """Move all resources away, and stop Pacemaker."""
@@ -152,7 +154,7 @@ class Cluster:
             self.set_attribute(name, "standby", "on")
             self.settle()
         self.hosts[name].pacemaker = False
-        self._membership_changed(system_simulate.with_down(self.cib, name))
+        self._membership_changed(transition_simulation.with_down(self.cib, name))
 
     def stop(self, name: str) -> None:
         """Stop Pacemaker, then corosync."""
@@ -169,7 +171,7 @@ class Cluster:
         """Take the power from a host."""
         host = self.hosts[name]
         self.log += [f"  {vm} dies with {name}" for vm in sorted(host.domains)]
-        cib = system_simulate.with_failed(self.cib, name) if host.pacemaker else self.cib
+        cib = transition_simulation.with_failed(self.cib, name) if host.pacemaker else self.cib
         self.hosts[name] = replace(
             host, is_on=False, running=None, pacemaker=False, switching=False, domains=set()
         )

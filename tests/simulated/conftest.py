@@ -14,7 +14,7 @@ import yaml
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.config_backup.system_seal import Keys
+from kvmha.jobs.seal import Keys
 from tests.simulated.scenario_player import Site
 
 

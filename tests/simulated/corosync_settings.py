@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.plan import Change, Disruption
-from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf
-from kvmha.deployment import cluster_wide, restarts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.deployment import cluster_wide
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import diff, format_conf
+from kvmha.stack.host import desired_restarts
 
 _RING = ("totem.cluster_name", "totem.transport", "totem.crypto_cipher", "totem.crypto_hash")
 _CONFS: dict[int, tuple[ClusterSpec, str]] = {}
@@ -46,22 +46,24 @@ def conf_of(spec: ClusterSpec) -> str:
 @functools.cache
 def differences(old: Settings, new: Settings, *, running: bool) -> tuple[Change, ...]:
     """Return the changes of corosync.conf, with their impact."""
-    return corosync_diff.diff(old.conf, new.conf, running=running)
+    return diff.diff(old.conf, new.conf, running=running)
 
 
 @functools.cache
 def awaiting_restart(running: Settings, wanted: Settings) -> tuple[Change, ...]:
     """Return what a restart of corosync would bring."""
-    return tuple(restarts.of_corosync(running.conf, wanted.conf))
+    return tuple(desired_restarts.of_corosync(running.conf, wanted.conf))
 
 
 @functools.cache
 def awaiting_stop(written: Settings, running: Settings, wanted: Settings) -> tuple[Change, ...]:
     """Return what all nodes have to take at the same moment."""
     changes = cluster_wide.to_come(written.conf, running.conf, wanted.conf)
-    return tuple(change for change in changes if needs_stop(change) and restarts.takes_all(change))
+    return tuple(
+        change for change in changes if needs_stop(change) and desired_restarts.takes_all(change)
+    )
 
 
 def needs_stop(change: Change) -> bool:
     """Return True if a running corosync cannot take ``change``."""
-    return change.disruption is Disruption.CLUSTER_STOP and not corosync_diff.is_departure(change)
+    return change.disruption is Disruption.CLUSTER_STOP and not diff.is_departure(change)

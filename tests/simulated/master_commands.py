@@ -10,10 +10,10 @@ from unittest.mock import patch
 
 import yaml
 
-from kvmha.deployment import report, sls
-from kvmha.jobs import system_lock
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import lock
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.deployment import report, sls
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.simulated.real_modules import salt_module
 from tests.simulated.simulated_world import SimulatedWorld
@@ -49,7 +49,7 @@ def execute(world: SimulatedWorld, opts: dict[str, Any], command: str) -> Outcom
             return Outcome(answer["retcode"], problems, {"text": answer["comment"]})
         return Outcome(answer["retcode"], answer.get("problems", []), answer)
     finally:
-        system_lock.release()
+        lock.release()
         world.log_backups()
 
 

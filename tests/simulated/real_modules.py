@@ -14,8 +14,8 @@ from unittest.mock import patch
 from kvmha.core import files
 from kvmha.core.limits import Limit
 from kvmha.core.plan import Plan
-from kvmha.host import system as host
-from kvmha.jobs import system_cluster_cib
+from kvmha.jobs import cluster_cib
+from kvmha.stack.host import host
 
 if TYPE_CHECKING:
     from tests.simulated.simulated_node import Node
@@ -78,6 +78,6 @@ def shared_storage(node: Node) -> Iterator[None]:
         patch.object(files, "read", read_shared),
         patch.object(Path, "is_dir", is_shared_dir),
         patch.object(host, "mounts", lambda: mounts),
-        patch.object(system_cluster_cib, "agent_types", lambda _: None),
+        patch.object(cluster_cib, "agent_types", lambda _: None),
     ):
         yield

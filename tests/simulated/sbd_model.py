@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from itertools import permutations, product
 from typing import TYPE_CHECKING
 
-from kvmha.pacemaker.cib import document, watchdog_wait
+from kvmha.stack.pacemaker.cib import document, watchdog_wait
 
 if TYPE_CHECKING:
     from tests.simulated.cluster_model import Host

@@ -14,11 +14,11 @@ from typing import Any
 import pytest
 from lxml import etree
 
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core import xml_text
-from kvmha.pacemaker.cib import document as cib_document
-from kvmha.pacemaker.cib.marks import marks
-from kvmha.pillar import load
+from kvmha.jobs.seal import Keys
+from kvmha.stack.pacemaker.cib import document as cib_document
+from kvmha.stack.pacemaker.cib.marks import marks
+from kvmha.stack.pillar import load
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Violation, files_of
 from tests.simulated.corosync_settings import Settings, conf_of

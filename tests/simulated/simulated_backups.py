@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from kvmha.config_backup import objects as backup_objects
-from kvmha.config_backup import system_restore
-from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.operations.cluster.config_backup import objects as backup_objects
+from kvmha.operations.cluster.config_backup import restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
 from tests.simulated.simulated_node import Node
 
 
@@ -36,12 +36,12 @@ class NodeWithBackups(Node):
         objects, name = order["objects"], f"corosync.conf/{self.host.name}"
         text = objects.pop(name, self._written.text)
         conf = Plan(tuple(backup_objects.of_object(name, self._written.text, text)))
-        return Plan.joined([conf, system_restore.plan(Runner(), self._here, **order)])
+        return Plan.joined([conf, restore.plan(Runner(), self._here, **order)])
 
     def config_backup__restore(self, sealed: str, expect: str) -> Plan:
         todo = self.config_backup__plan_restore(sealed)
         todo.refuse_stale(expect)
         order, name = self.keys.unseal_order(sealed), f"corosync.conf/{self.host.name}"
         self._write(replace(self._written, text=order["objects"].pop(name, self._written.text)))
-        done = system_restore.apply(Runner(), self._here, **order)
+        done = restore.apply(Runner(), self._here, **order)
         return replace(done, changes=todo.changes)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.operations.vm_clone.system_node import Outcome
+from kvmha.operations.vm.clone.on_node import Outcome
 from tests.simulated.simulated_node import Node
 
 

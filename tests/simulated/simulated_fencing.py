@@ -8,19 +8,21 @@ from contextlib import contextmanager
 from typing import Any
 from unittest.mock import patch
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.deployment import restarts
-from kvmha.disks.format_sbd import Header, Timeouts
-from kvmha.fencing import desired_sbd, system_sbd, system_setup
-from kvmha.fencing.disk_change import SbdSetup
-from kvmha.operations.fencing_change import system_node
-from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.resources import desired
+from kvmha.operations.cluster.fencing_change import on_node
+from kvmha.stack.disks.format_sbd import Header, Timeouts
+from kvmha.stack.fencing import desired_sbd
+from kvmha.stack.fencing import sbd as fencing_sbd
+from kvmha.stack.fencing import setup as fencing_setup
+from kvmha.stack.fencing.desired_disk_change import SbdSetup
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.resources import desired
 from tests.simulated import cib_tools, sbd_model
 from tests.simulated.simulated_node import Answer, Node, state_result
 
@@ -54,11 +56,11 @@ class NodeWithFencing(Node):
     def _as_host(self) -> Iterator[None]:
         sbd, runs = self.host.sbd, self.host.pacemaker
         with (
-            patch.object(system_setup, "watched", lambda: sbd.watched if runs else None),
-            patch.object(system_setup, "written", lambda _: sbd.written),
-            patch.object(system_sbd, "read_header", self._read),
-            patch.object(system_sbd, "is_watched", sbd.watched.__contains__),
-            patch.object(system_node, "_desired", lambda _: self._fencing),
+            patch.object(fencing_setup, "watched", lambda: sbd.watched if runs else None),
+            patch.object(fencing_setup, "written", lambda _: sbd.written),
+            patch.object(fencing_sbd, "read_header", self._read),
+            patch.object(fencing_sbd, "is_watched", sbd.watched.__contains__),
+            patch.object(on_node, "_desired", lambda _: self._fencing),
         ):
             yield
 
@@ -84,7 +86,7 @@ class NodeWithFencing(Node):
 
     def sbd__plan(self, **_: Any) -> Answer:
         old, new = ";".join(self.host.sbd.written), ";".join(self.spec.fencing.disks)
-        cost = restarts.STOP if self.host.running else Disruption.NONE
+        cost = desired_restarts.STOP if self.host.running else Disruption.NONE
         change = Change.between("sysconfig:/etc/default/sbd:SBD_DEVICE", old, new, cost)
         if not self.spec.fencing.sbd:
             change = Change.between("service:sbd", "enabled", "disable")
@@ -104,9 +106,11 @@ class NodeWithFencing(Node):
 
     def kvmha__restart_plan(self, **_: Any) -> Answer:
         running = desired_sbd.settings(self.spec) | {"SBD_DEVICE": ";".join(self.host.sbd.watched)}
-        if not (self.host.running and (changes := tuple(restarts.of_sbd(self.spec, running, 0)))):
+        if not (
+            self.host.running and (changes := tuple(desired_restarts.of_sbd(self.spec, running, 0)))
+        ):
             return super().kvmha__restart_plan()
-        impact = restarts.impact(self.spec, self.host.name, list(self.host.domains))
+        impact = desired_restarts.impact(self.spec, self.host.name, list(self.host.domains))
         return Plan(changes, self.host.name, impact=impact).to_dict()
 
     def pacemaker__plan(self, **kwargs: Any) -> Answer:
@@ -125,7 +129,7 @@ class NodeWithFencing(Node):
 
     def fencing_change__observe(self) -> SbdSetup | None:
         with self._as_host(), patch.object(os.path, "realpath", sbd_model.device):
-            return system_setup.observe(self.spec, "", self.cluster.cib)
+            return fencing_setup.observe(self.spec, "", self.cluster.cib)
 
     def fencing_change__try_devices(self) -> dict[str, str]:
         """A device lists the hosts that cannot reach it."""
@@ -141,24 +145,24 @@ class NodeWithFencing(Node):
 
     def fencing_change__require_slots(self, disks: list[str]) -> None:
         with self._as_host():
-            system_node.require_slots(self._context, disks)
+            on_node.require_slots(self._context, disks)
 
     def fencing_change__require_watchers(self) -> None:
         with self._as_host():
-            system_node.require_watchers(self._context)
+            on_node.require_watchers(self._context)
 
     def fencing_change__set_bridge(self, disks: list[str]) -> None:
         with self._as_host():
-            system_node.set_bridge(self._context, disks)
+            on_node.set_bridge(self._context, disks)
 
     def fencing_change__remove_resource(self) -> Plan:
         with self._as_host():
-            return system_node.remove_resource(self._context)
+            return on_node.remove_resource(self._context)
 
     def fencing_change__switch_stopped(self) -> Plan:
         assert not self.cluster.members
         with self._as_host():
-            in_cib = self._edit(system_node._final(self._context))
+            in_cib = self._edit(on_node._final(self._context))
         return Plan.joined([in_cib, Plan.from_dict(self._configure_sbd())])
 
     def fencing_change__release(self) -> None:

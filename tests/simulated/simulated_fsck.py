@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.operations.filesystem_check.system_fsck import Outcome
-from kvmha.storage.system import filesystem
+from kvmha.operations.cluster.filesystem_check.fsck import Outcome
+from kvmha.stack.storage.storage import filesystem
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Node
 

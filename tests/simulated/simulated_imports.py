@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from kvmha.operations.vm_import import desired, format_ovf
-from kvmha.operations.vm_import.desired import Abilities, Drivers, Survey
+from kvmha.operations.vm.importing import desired, format_ovf
+from kvmha.operations.vm.importing.desired import Abilities, Drivers, Survey
 from tests.simulated.simulated_node import Node
 from tests.support.real.exported_vms import OVF
 

@@ -20,30 +20,31 @@ from typing import Any
 from salt.exceptions import CommandExecutionError
 
 from kvmha import __version__
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core import fingerprint, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import system_node_key
-from kvmha.deployment import cluster_wide, restarts, survey
-from kvmha.deployment.stages import steps
-from kvmha.deployment.steps import Step
-from kvmha.migration.offers import Offer
+from kvmha.jobs.salt_adapter.modules import is_refusal
+from kvmha.jobs.seal import Keys
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.observing.facts.crm import reasons_in
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.operations.maintenance.system_standby import without_node
-from kvmha.operations.node_removal.system_node import Departure
-from kvmha.operations.patch.system_node import Updated
-from kvmha.pacemaker import system_archive
-from kvmha.pacemaker.cib import document
-from kvmha.pacemaker.transitions import Transition
-from kvmha.pillar import load_own
-from kvmha.salt_adapter.modules import is_refusal
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.deployment import cluster_wide, survey
+from kvmha.operations.host.patch.on_node import Updated
+from kvmha.operations.host.removal.on_node import Departure
+from kvmha.stack.corosync import node_key
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.migration.offers import Offer
+from kvmha.stack.pacemaker import archive
+from kvmha.stack.pacemaker.cib import document
+from kvmha.stack.pacemaker.transitions import Transition
+from kvmha.stack.pillar import load_own
+from kvmha.stack.resources.system_standby import without_node
+from kvmha.stack.stages.stages import steps
+from kvmha.stack.stages.steps import Step
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
 from tests.simulated.corosync_settings import (
@@ -71,7 +72,7 @@ def recorded(function: str) -> Answer:
 
 @functools.cache
 def _pacemaker_view(cib: str, *, is_dc: bool) -> Answer:
-    marks = system_archive.marks_as_data(cib, None, live=False) if is_dc else []
+    marks = archive.marks_as_data(cib, None, live=False) if is_dc else []
     return flat_crm(status_of(cib)) | {"marks": marks, "reasons": reasons_in(document.parse(cib))}
 
 
@@ -171,7 +172,7 @@ class Node:
             "code": fingerprint.fingerprint(),
             "hostname": name,
             "ssh": ssh_identity(name),
-            "key": system_node_key.fingerprint(self.host.written.key) if self.host.written else "",
+            "key": node_key.fingerprint(self.host.written.key) if self.host.written else "",
             "addresses": [a for node in self.spec.nodes if node.name == name for a in node.links],
             "sbd_runs": bool(self.host.running),
             "errors": {},
@@ -238,7 +239,7 @@ class Node:
     def kvmha__restart_plan(self, **_: Any) -> Answer:
         name, running = self.host.name, self.host.running
         changes = awaiting_restart(running, self.wanted) if running else ()
-        impact = restarts.impact(self.spec, name, list(self.host.domains))
+        impact = desired_restarts.impact(self.spec, name, list(self.host.domains))
         return Plan(changes, name, impact=impact).to_dict() if changes else NOTHING
 
     def rolling_restart__plan_restart(self) -> Plan:
@@ -300,7 +301,7 @@ class Node:
         ).to_dict()
 
     def _key_plan(self) -> Plan:
-        old, new = map(system_node_key.fingerprint, (self._written.key, self.wanted.key))
+        old, new = map(node_key.fingerprint, (self._written.key, self.wanted.key))
         cost = _STOP if self.host.running else Disruption.NONE
         return Plan(
             (Change.between("corosync:authkey", old, new, cost),) if old != new else (), old

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvmha.agents.state import CANCEL, PROGRESS
+from kvmha.stack.agents.state import CANCEL, PROGRESS
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, Violation
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs import system_vm_power as vm_power
-from kvmha.vm_backup.format_records import Attempt
-from kvmha.vm_backup.restore.system_node import Preview
+from kvmha.operations.vm.restore.on_node import Preview
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup.format_records import Attempt
+from kvmha.stack.vms import vm_power
 from tests.simulated.simulated_node import Node
 
 _BACKUP = "20261227T010000Z"

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.jobs import system_lock
-from kvmha.migration.offers import Offer
+from kvmha.jobs import lock
 from kvmha.observing.facts.aspects import Tasks
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.vm_backup.system_node import Outcome
-from kvmha.vms.tasks.record import BACKUP, GIVING_WAY, Record
+from kvmha.stack.migration.offers import Offer
+from kvmha.stack.vm_backup.on_node import Outcome
+from kvmha.stack.vms.tasks.record import BACKUP, GIVING_WAY, Record
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Answer, Node
 
@@ -77,11 +77,11 @@ class NodeWithVmBackups(Node):
         )
 
     def vm_backup__delete(self, vm: str, names: list[str], **_: str) -> Plan:
-        if system_lock._held:
+        if lock._held:
             raise Violation("the master keeps the cluster locked while the NAS deletes")
         return self.vm_backup__plan_deletion(vm, names)
 
     def vm_backup__back_up(self, hosts: Mapping[str, str], **_: bool) -> dict[str, Outcome]:
-        if system_lock._held:
+        if lock._held:
             raise Violation("the master keeps the cluster locked during a backup")
         return {vm: Outcome("full") for vm in self._own(hosts)}

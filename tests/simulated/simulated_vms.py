@@ -11,18 +11,18 @@ from unittest.mock import patch
 
 import yaml
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.deployment import node_steps
-from kvmha.jobs import system_lock
-from kvmha.migration.offers import Fit, Offer
-from kvmha.operations.vm_rename import system_node as renames
-from kvmha.pillar.document import PLANNED
-from kvmha.resources import retries
-from kvmha.vms.domain.desired import find
-from kvmha.vms.domain.needs import Needs
-from kvmha.vms.system_names import Rename
+from kvmha.jobs import lock
+from kvmha.operations.vm.rename import on_node as renames
+from kvmha.stack.migration.offers import Fit, Offer
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar.document import PLANNED
+from kvmha.stack.resources import retries
+from kvmha.stack.stages import node_steps
+from kvmha.stack.vms.domain.desired import find
+from kvmha.stack.vms.domain.needs import Needs
+from kvmha.stack.vms.names import Rename
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation, files_of, status_of
 from tests.simulated.simulated_node import NOTHING, Answer, Node, state_result
@@ -58,7 +58,7 @@ class NodeWithVms(Node):
         return Plan(tuple(Change.between(address, _as_raw(path), path) for path in due))
 
     def deployment__copy(self, vm: str, **_: Any) -> Plan:
-        if system_lock._held:
+        if lock._held:
             raise Violation("the master keeps the cluster locked while a disk is copied")
         done = self._conversions(vm)
         for change in done.changes:

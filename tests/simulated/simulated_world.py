@@ -15,24 +15,24 @@ from unittest.mock import patch
 
 from salt.exceptions import CommandExecutionError
 
-from kvmha.calls import system_node_calls as node_calls
-from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
-from kvmha.jobs import system_lock as jobs_lock
-from kvmha.jobs.system_node_plan import survey
-from kvmha.observing.facts import system as facts
+from kvmha.jobs import lock as jobs_lock
+from kvmha.jobs.salt_adapter.modules import refuse_unconfirmed
+from kvmha.jobs.salt_adapter.waiting import WORKING, Replies
+from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.operations.vm_list import system_node as vm_list
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.modules import refuse_unconfirmed
-from kvmha.salt_adapter.waiting import WORKING, Replies
-from kvmha.vms import system_lock
+from kvmha.observing.readers import on_node as readers
+from kvmha.operations.cluster.config_backup.store import Store
+from kvmha.operations.deployment.system_node_plan import survey
+from kvmha.operations.vm.listing import on_node as listing
+from kvmha.stack import node_calls
+from kvmha.stack.pillar.document import own_document
+from kvmha.stack.vms import lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_backups import NodeWithBackups
@@ -48,7 +48,7 @@ from tests.simulated.simulated_snapshots import NodeWithSnapshots
 from tests.simulated.simulated_vm_backups import NodeWithVmBackups
 from tests.simulated.simulated_vms import NodeWithVms
 
-_OBSERVE = "observing.facts.system.observe"
+_OBSERVE = "observing.readers.on_node.observe"
 _REAL_ANSWER = node_calls.answer
 SURVEY = node_calls.request(survey)[1]["name"]
 _EPOCH = 1_798_000_000.0
@@ -235,10 +235,10 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], d
         return {"result": result.to_dict() if isinstance(result, Plan) else to_dict(result)}
     with (
         TemporaryDirectory() as locks,
-        patch.object(system_lock, "_path", lambda vm: Path(locks, Path(vm).name)),
-        patch.object(facts, "observe", lambda _, aspects, **__: node.facts__observe(aspects)),
+        patch.object(lock, "_path", lambda vm: Path(locks, Path(vm).name)),
+        patch.object(readers, "observe", lambda _, aspects, **__: node.facts__observe(aspects)),
         patch.object(node_calls, "answer", lambda _, *call: _step_of_job(node, *call, digest)),
-        patch.object(vm_list, "_addresses", lambda *_: {}),
+        patch.object(listing, "_addresses", lambda *_: {}),
     ):
         opts, grains = {"id": node.host.name}, {"os": "Debian", "os_family": "Debian"}
         salt = {

@@ -6,19 +6,19 @@ from unittest.mock import patch
 
 import pytest
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.deployment import system_installations, system_waiting
-from kvmha.operations.vm_cdrom import system_node
-from kvmha.pillar import load
-from kvmha.pillar.document import PLANNED
-from kvmha.vms.cdrom import system_boot
-from kvmha.vms.domain.desired import complete
-from kvmha.vms.install.desired import task_changes
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.tasks.record import INSTALLATION, INTERRUPTED, Record
+from kvmha.operations.deployment import system_installations, system_waiting
+from kvmha.operations.vm.cdrom import on_node
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.document import PLANNED
+from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.domain.desired import complete
+from kvmha.stack.vms.install.desired import task_changes
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks.record import INSTALLATION, INTERRUPTED, Record
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import files_of
 from tests.simulated.simulated_clones import NodeWithClones
@@ -120,9 +120,7 @@ def test_a_boot_from_the_cd_needs_a_confirmation_only_for_a_running_vm(site_with
     site, requests = site_with({}), []
 
     def stored(machine):
-        system_node.cdrom.override(
-            root := complete(machine.cluster, machine.vm, None, {}), __file__
-        )
+        on_node.cdrom.override(root := complete(machine.cluster, machine.vm, None, {}), __file__)
         return root
 
     def running(machine):
@@ -135,9 +133,9 @@ def test_a_boot_from_the_cd_needs_a_confirmation_only_for_a_running_vm(site_with
         assert outcome.status == status, outcome.problems
         return f"{outcome.answer} {outcome.problems}"
 
-    monkeypatch.setattr(system_node.answers, "before_reading", lambda *_: None)
-    monkeypatch.setattr(system_boot, "request", lambda _, vm, *__: requests.append(vm.name))
-    monkeypatch.setattr(system_boot, "withdraw", lambda *_: False)
+    monkeypatch.setattr(on_node.answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(cdrom_boot, "request", lambda _, vm, *__: requests.append(vm.name))
+    monkeypatch.setattr(cdrom_boot, "withdraw", lambda *_: False)
     assert "in its drive" in says("cdrom db1")
     assert "exclude each other" in says("cdrom db1 eject=True boot=True", 1)
     assert "once from" in says("cdrom db1 boot=True test=True")

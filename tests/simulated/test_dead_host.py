@@ -8,7 +8,7 @@ from kvmha.jobs.absence import dead
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.cluster import membership
 from kvmha.observing.problems.status import combined
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.support.observed import observed
 
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.pacemaker.cib import document
-from kvmha.pacemaker.cib.marks import marks
+from kvmha.stack.pacemaker.cib import document
+from kvmha.stack.pacemaker.cib.marks import marks
 from tests.contract.stack.resources.test_migration_targets import UNDER_WAY, migrating
 from tests.simulated import simulated_world
 from tests.simulated.cluster_model import REFUSAL
@@ -48,7 +48,7 @@ def patch(site, changed):
 
 
 def rolling_restart(site, changed):
-    site.document = changed(site.document, {"corosync.system.priority": "max"})
+    site.document = changed(site.document, {"stack.corosync.corosync.priority": "max"})
     return "deploy allow=cluster_stop"
 
 

@@ -9,7 +9,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.observing.facts.aspects import Restarts
-from kvmha.observing.views import system_master_status
+from kvmha.operations.cluster.status import on_master
 from tests.simulated import simulated_world
 from tests.simulated.simulated_node import Node
 
@@ -49,7 +49,7 @@ def host_of(site):
         ("patch confirm=alpha allow=resource_restart", {}),
         ("prove_failover confirm=alpha", {"validate.vm": "web1"}),
         ("deploy allow=cluster_stop", {"corosync.crypto_cipher": "aes128"}),
-        ("deploy allow=cluster_stop", {"corosync.system.priority": "max"}),
+        ("deploy allow=cluster_stop", {"stack.corosync.corosync.priority": "max"}),
     ],
 )
 def test_the_vm_keeps_running(site_with, changed, command, edit):
@@ -81,7 +81,7 @@ def test_a_deployment_restarts_it_only_with_new_xml(site_with, monkeypatch, is_r
 @pytest.mark.parametrize("command", ["patch confirm=alpha", "deploy"])
 def test_a_pinned_vm_keeps_running_too(site_with, changed, command):
     site = site_with({"vms[0].pinned_to": "ha-host2", "vms[0].prefer": []})
-    site.document = changed(site.document, {"corosync.system.priority": "max"})
+    site.document = changed(site.document, {"stack.corosync.corosync.priority": "max"})
     site.fault("updates", "ha-host2", "kernel")
     assert REASON in str(site.type(f"{command} allow=cluster_stop"))
     assert not site.cluster.stopped
@@ -89,7 +89,7 @@ def test_a_pinned_vm_keeps_running_too(site_with, changed, command):
 
 @pytest.mark.parametrize("other_disks", [{}, {"web1": ("vda is b.raw, but a.raw in its XML",)}])
 def test_the_status_advises_no_restart_onto_stale_disks(site_with, monkeypatch, other_disks):
-    offer, observe = Node.migration__offer, system_master_status._observe
+    offer, observe = Node.migration__offer, on_master._observe
 
     def with_other_disks(node, question):
         return replace(offer(node, question), other_disks=other_disks)
@@ -99,7 +99,7 @@ def test_the_status_advises_no_restart_onto_stale_disks(site_with, monkeypatch, 
         return replace(seen, nodes=tuple(replace(it, restarts=pending) for it in seen.nodes))
 
     monkeypatch.setattr(Node, "migration__offer", with_other_disks)
-    monkeypatch.setattr(system_master_status, "_observe", with_pending_restart)
+    monkeypatch.setattr(on_master, "_observe", with_pending_restart)
     status = str(site_with().type("status"))
     assert "restart pending" in status
     assert ("kvmha.restart_vm web1" in status) is (not other_disks)

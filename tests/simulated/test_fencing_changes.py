@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import SBD_BRIDGE
-from kvmha.pillar import load
-from kvmha.resources import desired
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
 from tests.conftest import slow
 from tests.simulated import cib_tools, sbd_model
 from tests.simulated.scenario_player import interruptions, run

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.operations.filesystem_removal import system_node
+from kvmha.operations.cluster.filesystem_removal import on_node
 
 STATUS = """<domstatus><domain><devices><disk><source file="/data/old1.raw"/>
 <mirror><source file="/srv/vmstore/old1/vda.qcow2"/></mirror>
@@ -11,7 +11,7 @@ STATUS = """<domstatus><domain><devices><disk><source file="/data/old1.raw"/>
 
 def test_the_copy_of_a_killed_adoption_keeps_its_host_in_service(site_with, tmp_path, monkeypatch):
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
-    monkeypatch.setattr(system_node, "RUNNING", str(tmp_path))
+    monkeypatch.setattr(on_node, "RUNNING", str(tmp_path))
     (tmp_path / "old1.xml").write_text(STATUS)
     site = site_with()
     site.fault("foreign_vm", "ha-host2")

@@ -6,8 +6,8 @@ from dataclasses import asdict, replace
 
 import pytest
 
-from kvmha.storage.growth.desired import FILESYSTEM, Layer
-from kvmha.storage.growth.format import Geometry
+from kvmha.stack.storage.growth.desired import FILESYSTEM, Layer
+from kvmha.stack.storage.growth.format import Geometry
 from tests.simulated import simulated_world
 from tests.simulated.simulated_world import Minion
 

@@ -6,17 +6,17 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.cli.system_master import perform
-from kvmha.command.verbs import host_parser
 from kvmha.core.errors import Refused
-from kvmha.history.entry import Entry
-from kvmha.history.query import Query
-from kvmha.history.system_store import Store
 from kvmha.jobs import attendant
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.operations.history import system_master as history
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.cli.on_master import perform
+from kvmha.operations.cluster.history import on_master as history
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.history.query import Query
+from kvmha.stack.history.store import Store
+from kvmha.unattended.command.verbs import host_parser
 
 
 @pytest.fixture

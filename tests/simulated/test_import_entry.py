@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import yaml
 
-from kvmha.operations.vm_import import format_ovf
+from kvmha.operations.vm.importing import format_ovf
 
 
 def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.calls.system_node_calls import request
-from kvmha.operations.maintenance.system_node import start
+from kvmha.operations.host.maintenance.on_node import start
+from kvmha.stack.node_calls import request
 from tests.simulated import scenario_player
 from tests.simulated.cluster_model import Violation
 from tests.simulated.scenario_player import interruptions, run

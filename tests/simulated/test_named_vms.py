@@ -7,7 +7,7 @@ import shlex
 
 import pytest
 
-from kvmha.operations.vm_list import system_master as vm_list
+from kvmha.operations.vm.listing import on_master as listing
 from tests.salt.test_grants import RESTART
 from tests.salt.test_unknown_arguments import runner_parameters
 
@@ -170,10 +170,10 @@ def test_a_wrong_keyword_is_not_blamed_on_a_positional_argument(site):
 
 def test_the_list_shows_labels_as_text(site, site_with, changed):
     site.document = changed(site.document, {"vms[0].description": "<b>{{ 1 }}"})
-    *_, head, web1, _ = vm_list.text(site.type("vms").answer).splitlines()
+    *_, head, web1, _ = listing.text(site.type("vms").answer).splitlines()
     assert head.split()[-2:] == ["tags", "description"]
     assert web1.endswith("prod,front  <b>{{ 1 }}")
-    assert "tags" not in vm_list.text(site_with().type("vms").answer)
+    assert "tags" not in listing.text(site_with().type("vms").answer)
     site.document = changed(site.document, {"vms[0].description": "\x1b[2J"})
     assert "HIDDEN_CHARACTER" in site.type("vms").problems[0]
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.jobs import attendant, system_lock
+from kvmha.jobs import attendant, lock
 from kvmha.jobs.attendant import Attendant
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.master import Master
 from tests.simulated import master_commands
 from tests.simulated.real_modules import salt_module
 
@@ -40,7 +40,7 @@ def answered(site, command, reply, meanwhile=lambda: None):
     questions = []
 
     def answer(question):
-        assert not system_lock._held
+        assert not lock._held
         questions.append(question)
         with attendant.present(Attendant()):
             meanwhile()

@@ -6,9 +6,9 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.plan import Change, Plan
-from kvmha.notifications import system as notifications
-from kvmha.observing.views.page.system_master import report_cluster
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.cluster.status.page import report_cluster
+from kvmha.stack.notifications import notifications
 from tests.simulated.real_modules import salt_module
 
 

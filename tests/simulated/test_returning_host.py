@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.plan import Change, Plan
-from kvmha.host.desired_runtime import FOLDER
+from kvmha.stack.host.desired_runtime import FOLDER
 from tests.simulated.simulated_world import Minion
 
 
@@ -46,5 +46,5 @@ def test_it_gets_the_boot_services_that_the_others_have(site_with, monkeypatch, 
     for verb in ("plan", "install"):
         monkeypatch.setattr(Minion, f"maintenance__{verb}_services", standin, raising=False)
     assert site.type("maintenance ha-host1 end=True confirm=ha-host1").status == 0
-    line = "call ha-host1: operations.maintenance.system_node.install_services"
+    line = "call ha-host1: operations.host.maintenance.on_node.install_services"
     assert (line in site.cluster.log) is is_deployed

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.agents.state import SICK
+from kvmha.stack.agents.state import SICK
 
 
 def test_a_move_is_refused_until_the_target_has_recovered(site_with):

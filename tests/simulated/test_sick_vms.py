@@ -7,7 +7,7 @@ from functools import partial
 import pytest
 
 from kvmha.core import converge
-from kvmha.operations.vm_power import system_resume
+from kvmha.operations.vm.power import resume
 from tests.simulated.simulated_world import Killed, SimulatedWorld
 
 NOTE = "not caused by this job: web1 is"
@@ -16,7 +16,10 @@ PATCH = "patch confirm=alpha allow=resource_restart"
 DEPLOY = "deploy allow=cluster_stop"
 NEW_VM = {"name": "app1", "type": "qemu", "memory": "32MiB", "migrate": False}
 NEW_VM["disks"] = [{"file": "disk0.raw", "size": "1MiB"}]
-ROLLING, CLUSTER_WIDE = {"corosync.system.priority": "max"}, {"corosync.crypto_cipher": "aes128"}
+ROLLING, CLUSTER_WIDE = (
+    {"stack.corosync.corosync.priority": "max"},
+    {"corosync.crypto_cipher": "aes128"},
+)
 # Changes of the pillar, and commands.
 JOBS = {
     "maintenance": ({}, [MAINTENANCE, f"{MAINTENANCE} end=True"]),
@@ -123,9 +126,9 @@ def test_start_vm_resumes_a_paused_vm(site, monkeypatch):
             paused.remove(vm)
         return "paused (user)" if vm in paused else "running (unpaused)"
 
-    monkeypatch.setattr(system_resume, "_virsh", standin_virsh)
-    monkeypatch.setattr(system_resume, "pause", lambda _seconds: None)
-    monkeypatch.setattr(system_resume.stalls, "FOLDER", site.folder / "stalled")
+    monkeypatch.setattr(resume, "_virsh", standin_virsh)
+    monkeypatch.setattr(resume, "pause", lambda _seconds: None)
+    monkeypatch.setattr(resume.stalls, "FOLDER", site.folder / "stalled")
     sicken(site, "paused")
     assert "resume on ha-host2" in str(site.type("start_vm web1 test=True"))
     outcome = site.type("start_vm web1")

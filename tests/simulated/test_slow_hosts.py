@@ -7,13 +7,13 @@ from itertools import count
 
 import pytest
 
-from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import MinionState, Storage
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.observing.views import system_explain
 from kvmha.observing.views.explain import Explanation, Placement
+from kvmha.operations.cluster.status import on_node
+from kvmha.stack import node_calls
 from tests.simulated.simulated_world import Killed, Minion
 
 NEVER = 10_000
@@ -103,7 +103,7 @@ def test_an_explanation_waits_longer_only_for_the_dc(site_with, monkeypatch, dc,
     def scheduler_stand_in(_runner, vm, here):
         return Placement(dc, Explanation(vm, "it runs") if here == dc else None)
 
-    monkeypatch.setattr(system_explain, "explained", scheduler_stand_in)
+    monkeypatch.setattr(on_node, "explained", scheduler_stand_in)
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     answer = timed(site_with(), "explain db1", {SPARE: 25})[0].answer
     assert ([it["by"] for it in answer["explanations"]], answer["silent"]) == ([dc], silent)
@@ -152,7 +152,7 @@ def test_a_busy_member_that_falls_silent_is_not_idle(site_with, monkeypatch, die
         return {"minion": MinionState(("kvmha_job.act",))}
 
     observing(monkeypatch, SPARE, busy_then_silent)
-    monkeypatch.setattr("kvmha.resources.migration_time.to_settle", lambda _: 60)
+    monkeypatch.setattr("kvmha.stack.resources.migration_time.to_settle", lambda _: 60)
     outcome = site.type("stop_vm db1 confirm=db1", world)
     assert outcome.status == 0 if dies else f"{SPARE} (no response" in str(outcome.problems)
 

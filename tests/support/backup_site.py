@@ -13,15 +13,14 @@ from unittest.mock import patch
 
 import yaml
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.spec.cluster import xml_path
-from kvmha.vm_backup.format_records import History, Manifest
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.take import system as system_backup
-from kvmha.vm_backup.take import system_running
-from kvmha.vms.domain.desired import Observed, desired_xml
+from kvmha.model.cluster import xml_path
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup.format_records import History, Manifest
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.take import running, take
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
 from tests.support.real.libvirtd import QEMU_CONF, private
 
 EXAMPLE = Path(__file__).parents[2] / "pillar/examples/three_node.sls"
@@ -66,7 +65,7 @@ class Site:
 
     def back_up(self, *, full: bool = False) -> Manifest:
         """Back up the VM."""
-        system_backup.back_up(self.here, self.vm.name, full=full)
+        take.back_up(self.here, self.vm.name, full=full)
         return store.manifest(self.backups, self.history().backups.good.backup)
 
     def history(self) -> History:
@@ -106,7 +105,7 @@ def site(vm: dict[str, Any], nas: str = "64m") -> Iterator[Site]:
         source = ["-t", "tmpfs", "-o", f"size={nas}", "nas"] if nas else ["--bind", folder / "nas"]
         with (
             private(folder, QEMU_CONF, f"mount --bind {folder}/lib /var/lib/libvirt") as uri,
-            patch.object(system_running, "PRIVATE", folder / "lib/qemu"),
+            patch.object(running, "PRIVATE", folder / "lib/qemu"),
         ):
             cluster = load(document)
             made = Site(folder, NodeContext(Runner(), cluster, cluster.nodes[0].name, uri=uri))

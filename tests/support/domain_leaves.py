@@ -12,9 +12,9 @@ import yaml
 from hypothesis import assume
 from hypothesis import strategies as st
 
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.reader import read_part
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.reader import read_part
+from kvmha.model.vms import Vm
 
 CASES = Path(__file__).parents[1] / "cases" / "domain_export"
 

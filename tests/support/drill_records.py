@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import itertools
 
-from kvmha.corosync.quorum import Cut, Outcome, Partition
-from kvmha.drills.record import Absence, Breach, Record, StepRecord
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import BOTH, Sample
+from kvmha.operations.drills.record import Absence, Breach, Record, StepRecord
+from kvmha.stack.corosync.quorum import Cut, Outcome, Partition
 from tests.support.observed import observed as observed_node
 
 EPOCH = 1_795_800_000.0

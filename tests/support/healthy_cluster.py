@@ -7,7 +7,7 @@ import copy
 import pytest
 
 import kvmha
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.support.seen import NAMES, SBD, STORE
 
 

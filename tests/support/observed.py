@@ -3,15 +3,15 @@
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, result
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.crm import of_crm_mon
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.observing.facts.system import observe
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.observing.readers.on_node import observe
+from kvmha.stack.node_calls import Minion, NodeContext, result
 
 
 def observed(name: str, answered: bool = True, **flat: Any) -> ObservedNode:

@@ -5,15 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core.serialize import from_dict
-from kvmha.migration.offers import (
-    Fit,
-    HostCpu,
-    Offer,
-    Running,
-    Start,
-    Tpm,
-)
-from kvmha.vms.domain.needs import Cpu, Needs
+from kvmha.stack.migration.offers import Fit, HostCpu, Offer, Running, Start, Tpm
+from kvmha.stack.vms.domain.needs import Cpu, Needs
 
 
 def offer_of(facts: dict[str, Any]) -> Offer:

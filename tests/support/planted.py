@@ -14,17 +14,17 @@ from typing import Any
 from lxml import etree
 
 from kvmha.core.errors import texts
-from kvmha.drills.preflight import hazards
-from kvmha.fencing import desired_sbd as sbd
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.observing.facts.system_settings import of_corosync
 from kvmha.observing.problems.gates import gate
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.resources import desired as build
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.observing.readers.settings import of_corosync
+from kvmha.operations.drills.preflight import hazards
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.resources import desired
 from tests.support.observed import observed as observed_node
 
 CASES = sorted((Path(__file__).parents[1] / "cases" / "readiness").iterdir())
@@ -32,7 +32,7 @@ CASES = sorted((Path(__file__).parents[1] / "cases" / "readiness").iterdir())
 
 def planted(spec: ClusterSpec, plant: list[list[str]], folder: Path) -> str:
     """Return the CIB of ``spec`` after the programs of ``plant`` have worked on it."""
-    text, _, _ = cib_merge.edit(cib.EMPTY, build.build(spec, "external/sbd"))
+    text, _, _ = cib_merge.edit(cib.EMPTY, desired.build(spec, "external/sbd"))
     root = etree.fromstring(text.encode())
     nodes = root.find("configuration/nodes")
     known = {node.get("uname") for node in nodes}

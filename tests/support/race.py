@@ -12,9 +12,9 @@ import time
 from lxml import etree
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 
 WRITER = "race-written"
 CLEANING = [
@@ -64,7 +64,7 @@ def apply(runner, who, rounds):
     for number in range(rounds):
         wishes = load_part(part(who, number))
         before = runner.patches
-        resources.apply(runner, build.of_words(wishes.cib, unmanaged=wishes.unmanaged))
+        resources.apply(runner, desired.of_words(wishes.cib, unmanaged=wishes.unmanaged))
         again.append(runner.patches - before - 1)
     return {"began": began, "ended": time.time(), "again": again}
 

@@ -8,29 +8,29 @@ from typing import Any
 from lxml import etree
 
 from kvmha.core import secrets
-from kvmha.pacemaker import desired_xml as cib_codec
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
+from kvmha.stack.pacemaker import desired_xml
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
 
 
 def exported(text: str) -> dict[str, Any]:
     """Return the pillar that ``text`` is exported to, as YAML or JSON would carry it."""
-    return json.loads(json.dumps({"cib": cib_codec.export(cib.parse(text))}))
+    return json.loads(json.dumps({"cib": desired_xml.export(cib.parse(text))}))
 
 
 def wanted(pillar: dict[str, Any], values: dict[str, str] | None = None) -> DesiredCib:
     """Return what the pillar ``pillar`` wants; ``values`` are its secrets."""
     part = load_part(pillar)
-    return build.of_words(part.cib, unmanaged=part.unmanaged, secrets=values)
+    return desired.of_words(part.cib, unmanaged=part.unmanaged, secrets=values)
 
 
 def secrets_of(text: str) -> dict[str, str]:
     """Return the secrets in ``text`` by the names that an export gives them."""
     return {
-        cib_codec.secret_key(pair): pair.get("value")
+        desired_xml.secret_key(pair): pair.get("value")
         for pair in cib.parse(text).iterfind(".//instance_attributes/nvpair")
         if secrets.is_secret(pair.get("name") or "") and pair.get("value") is not None
     }
@@ -58,5 +58,5 @@ def tree(element: Any) -> tuple[Any, ...]:
 def configuration(text: str) -> tuple[Any, ...]:
     """Return what the configuration in ``text`` says; an empty base section is none."""
     tag, attributes, sections = tree(cib.parse(text).find("configuration"))
-    base = [(name, [], []) for name in cib_codec.BASE_SECTIONS]
+    base = [(name, [], []) for name in desired_xml.BASE_SECTIONS]
     return (tag, attributes, [section for section in sections if section not in base])

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import request
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
-from kvmha.observing.facts.system import observe
+from kvmha.observing.readers.on_node import observe
+from kvmha.stack.node_calls import request
 
 _OBSERVE = request(observe, frozenset())[1]["name"]
 

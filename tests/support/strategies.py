@@ -8,11 +8,11 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from kvmha.pacemaker.schema import Cib, CibNode
-from kvmha.pacemaker.schema_parts import DateParts, NvSet, Pair
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.fields import Meta, class_of
-from kvmha.schema.xml_fields import field_value, kind_key, scalar, scalar_text
+from kvmha.model.cib import Cib, CibNode
+from kvmha.model.cib.parts import DateParts, NvSet, Pair
+from kvmha.model.cib.resources import Resource
+from kvmha.model.schema.fields import Meta, class_of
+from kvmha.model.schema.xml_fields import field_value, kind_key, scalar, scalar_text
 
 MOST = 2  # objects of a list, levels of objects in each other below the first
 FIRST, REST = string.ascii_letters, string.ascii_letters + string.digits + "_.-"

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib.ids import derived_id
-from kvmha.pacemaker.cib.marks import is_operators
-from kvmha.pacemaker.cib.match import SETS, WRAPPERS, printed
-from kvmha.pacemaker.options import CLUSTERS_OWN
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib.ids import derived_id
+from kvmha.stack.pacemaker.cib.marks import is_operators
+from kvmha.stack.pacemaker.cib.match import SETS, WRAPPERS, printed
+from kvmha.stack.pacemaker.options import CLUSTERS_OWN
 from tests.support import round_trip
 
 Path = tuple[str | int, ...]

@@ -157,7 +157,7 @@ def main() -> None:
     import salt.config  # noqa: PLC0415
     import salt.loader  # noqa: PLC0415
 
-    from kvmha.salt_adapter import signed_client  # noqa: PLC0415
+    from kvmha.jobs.salt_adapter import signed_client  # noqa: PLC0415
     from tests.fleet.minions import Minions  # noqa: PLC0415
 
     Path(opts["root_dir"]).mkdir(exist_ok=True)

@@ -13,8 +13,8 @@ from typing import NamedTuple
 
 import yaml
 
-from kvmha.agents.scripts import script
-from kvmha.pillar import load
+from kvmha.stack.agents.scripts import script
+from kvmha.stack.pillar import load
 from lab.model import CHECKOUT
 from tests.support.real.simulated import Simulated
 from tests.sweep.host import Host
@@ -26,10 +26,10 @@ _HERE = Path(__file__).parent
 _SETTINGS = yaml.safe_load((_HERE / "settings.yaml").read_text())
 _PRINT_FILES = f"""
 import json, pathlib, sys, tempfile
-from kvmha.host import desired_boot
-from kvmha.pillar import load
-from kvmha.resources.agents import system
-from kvmha.vms import desired_monitor
+from kvmha.stack.host import desired_boot
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.agents import system_install as system
+from kvmha.stack.vms import desired_monitor
 
 with tempfile.TemporaryDirectory() as name:
     system.install(folder := pathlib.Path(name))

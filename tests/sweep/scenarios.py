@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lxml import etree
 
-from kvmha.agents import state
+from kvmha.stack.agents import state
 from tests.sweep.host import DISK, KILLED, NOT_RUNNING, VM, Host
 from tests.sweep.machine import Answer, Call
 from tests.sweep.namespaces import mount, write

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from kvmha.jobs.run_record import Run
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_world import SaltWorld
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.world import SaltWorld
 from tests.fleet.minions import finished_job
 from tests.support.healthy_cluster import facts, healthy, spec  # noqa: F401 - fixtures
 

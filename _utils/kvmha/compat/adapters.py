@@ -14,13 +14,13 @@ from dataclasses import dataclass
 from types import ModuleType
 from typing import Any, TypeVar
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.runner import Runner
-from kvmha.host.system_homes import housed
-from kvmha.pillar import load_own
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.modules import disruptive, user_errors
-from kvmha.salt_adapter.progress_events import tell
+from kvmha.jobs.salt_adapter.modules import disruptive, user_errors
+from kvmha.jobs.salt_adapter.progress_events import tell
+from kvmha.stack.host.homes import housed
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import own_document
 
 Salt = Mapping[str, Any]  # the globals of a Salt module: ``__salt__``, ``__opts__``, ``__pillar__``
 Spec = dict[str, Any] | None

@@ -1,10 +1,10 @@
-"""The adapters of the module ``corosync``: see ``system_adapters``."""
+"""The adapters of the module ``corosync``: see ``adapters``."""
 
 from __future__ import annotations
 
-from kvmha.compat.system_adapters import Answer, Salt, Spec, context
-from kvmha.operations.cluster_key.system_node import prove_key
-from kvmha.operations.key_rotation.system_node import can_switch
+from kvmha.compat.adapters import Answer, Salt, Spec, context
+from kvmha.operations.cluster.key.on_node import prove_key
+from kvmha.operations.cluster.key_rotation.on_node import can_switch
 
 
 def rotation(salt: Salt, spec: Spec = None) -> Answer:

@@ -7,19 +7,18 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from kvmha.compat import system_node as node
-from kvmha.compat import system_salt_master as master
+from kvmha.compat import on_master, on_node
 from kvmha.core.errors import KvmhaError
-from kvmha.drills import system_master as drills
-from kvmha.jobs import system_health as health
-from kvmha.jobs.system_preflight import pillar_problems
-from kvmha.migration import system_master as migration
-from kvmha.observing.views import system_master_status as status
-from kvmha.observing.views.watch.system_master import follow
-from kvmha.operations.cluster_key import system_master as cluster_key
-from kvmha.salt_adapter.modules import guard
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
+from kvmha.jobs import health
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import guard
+from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT
+from kvmha.operations.cluster.key import on_master as cluster_key
+from kvmha.operations.cluster.status import on_master as status
+from kvmha.operations.cluster.watch.on_master import follow
+from kvmha.operations.deployment.system_survey import pillar_problems
+from kvmha.operations.drills import on_master as drills
+from kvmha.operations.vm.migration import on_master as migration
 
 _Globals = Mapping[str, Any]  # of a Salt module: ``__salt__``, ``__opts__``, ``__pillar__``
 _Adapter = Callable[..., Any]  # takes those, and the caller's arguments by name
@@ -57,13 +56,13 @@ def _refused(present: str) -> _Adapter:
 FUNCTIONS: dict[str, tuple[str, _Adapter]] = {
     "kvmha_adopt.apply": (
         "spec vm node= live= confirm= expect=",
-        _on_master(master.adoption_apply, master.adoption_plan),
+        _on_master(on_master.adoption_apply, on_master.adoption_plan),
     ),
     "kvmha_adopt.look": ("vm spec=", _alias("kvmha_adopt.observe")),
     "kvmha_adopt.manage": ("vm confirm= test=", _alias("kvmha_adopt.manage_resource")),
     "kvmha_adopt.pending": ("vm spec=", _alias("kvmha_adopt.other_changes")),
-    "kvmha_adopt.place": ("vm item= spec= confirm= test=", node.place),
-    "kvmha_adopt.plan": ("spec vm node= live=", _on_master(master.adoption_plan)),
+    "kvmha_adopt.place": ("vm item= spec= confirm= test=", on_node.place),
+    "kvmha_adopt.plan": ("spec vm node= live=", _on_master(on_master.adoption_plan)),
     "kvmha_adopt.reach": ("paths bridges networks", _alias("kvmha_adopt.list_reachable")),
     "kvmha_adopt.release": ("vm confirm= test=", _alias("kvmha_adopt.undefine")),
     "kvmha_drill.run": ("name confirm= fencing= test= silent= spec=", _on_master(drills.run)),
@@ -72,15 +71,15 @@ FUNCTIONS: dict[str, tuple[str, _Adapter]] = {
     "kvmha_master.authkey_plan": ("spec", _on_master(cluster_key.plan)),
     "kvmha_master.failover_apply": (
         "spec expect=",
-        _on_master(master.failover_apply, master.failover_plan),
+        _on_master(on_master.failover_apply, on_master.failover_plan),
     ),
-    "kvmha_master.failover_plan": ("spec", _on_master(master.failover_plan)),
-    "kvmha_master.gate": ("spec name", _on_master(master.gate)),
+    "kvmha_master.failover_plan": ("spec", _on_master(on_master.failover_plan)),
+    "kvmha_master.gate": ("spec name", _on_master(on_master.gate)),
     "kvmha_master.gate_facts": ("spec name", _on_master(health.gate_facts)),
-    "kvmha_master.places_text": ("spec", _on_master(master.places_text)),
-    "kvmha_master.preflight": ("spec", _on_master(master.preflight)),
+    "kvmha_master.places_text": ("spec", _on_master(on_master.places_text)),
+    "kvmha_master.preflight": ("spec", _on_master(on_master.preflight)),
     "kvmha_master.problems": ("spec", _on_master(pillar_problems)),
-    "kvmha_master.progress": ("text jid=", master.progress),
+    "kvmha_master.progress": ("text jid=", on_master.progress),
     "kvmha_master.validate": ("spec", _on_master(health.validate)),
     "kvmha_migration.keys_apply": ("spec expect=", _on_master(migration.apply, migration.plan)),
     "kvmha_migration.keys_plan": ("spec", _on_master(migration.plan)),
@@ -94,13 +93,13 @@ FUNCTIONS: dict[str, tuple[str, _Adapter]] = {
     "kvmha_orders.stop_all": ("confirm= test=", _alias("kvmha_drill_cluster.stop_all")),
     "kvmha_orders.unmove": ("vms confirm= test=", _alias("kvmha_drill_cluster.clear")),
     "kvmha_status.explain": ("vm spec= silent=", _on_master(status.explain)),
-    "kvmha_status.look": ("spec= silent= light= drift= **options", _on_master(master.look)),
+    "kvmha_status.look": ("spec= silent= light= drift= **options", _on_master(on_master.look)),
     "kvmha_status.status": ("spec= silent= drift=", _on_master(status.status)),
     "kvmha_view.drill": ("*args **kwargs", _refused("kvmha_drill_cluster.prove_failover")),
     "kvmha_view.explain": ("spec= vm= always=", _alias("kvmha_observe.explain")),
     "kvmha_view.look": ("spec= light= drift= seconds=", _alias("kvmha_observe.node")),
-    "kvmha_view.observe": ("spec= aspects= mark= *args **kwargs", node.observe),
-    "kvmha_view.preflight": ("spec=", node.preflight),
+    "kvmha_view.observe": ("spec= aspects= mark= *args **kwargs", on_node.observe),
+    "kvmha_view.preflight": ("spec=", on_node.preflight),
     "kvmha_view.proof_write": (
         "*args **kwargs",
         _refused("kvmha_drill_cluster.write_failover_result"),
@@ -134,7 +133,7 @@ def _function(
     if name.startswith("kvmha_status."):
         run.__doc__ += " Changes nothing."
     run.__module__ = salt["__name__"]  # Salt leaves out what a module has imported
-    if adapter is master.progress:  # the guard would refuse a text that begins with a hyphen
+    if adapter is on_master.progress:  # the guard would refuse a text that begins with a hyphen
         return functools.wraps(run)(lambda text, jid="": run(text=text, jid=jid))
     return guard(run, salt, changes=name.endswith("apply"))
 

@@ -1,4 +1,4 @@
-"""The adapters of the module ``kvmha_adopt``: see ``system_adapters``."""
+"""The adapters of the module ``kvmha_adopt``: see ``adapters``."""
 
 from __future__ import annotations
 
@@ -7,29 +7,29 @@ import logging
 from pathlib import Path
 from typing import Any
 
-from kvmha.adoption import system, system_salt_differences
-from kvmha.adoption import system_node_steps as steps
-from kvmha.adoption import system_node_vm as node_vm
-from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
+from kvmha.compat.adapters import Answer, Salt, Spec, context, disrupts, minion_of
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
-from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.domain.pillar_entry import PathFacts
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.operations.cluster.adoption import differences as adoption_differences
+from kvmha.operations.cluster.adoption import on_node
+from kvmha.operations.vm.adoption import local_domain, steps
+from kvmha.operations.vm.adoption import on_node as node_vm
+from kvmha.stack.vms.domain.pillar_entry import PathFacts
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 log = logging.getLogger(__name__)
 
 
 def cluster(salt: Salt) -> Answer:
     """Changes nothing. Example: ``cluster``."""
-    return dict(to_dict(system.read(minion_of(salt))))
+    return dict(to_dict(on_node.read(minion_of(salt))))
 
 
 def differences(salt: Salt, spec: Spec = None) -> Answer:
     """Changes nothing. Example: ``differences``."""
     minion = minion_of(salt, spec)
-    return system_salt_differences.differences(minion, minion.document)
+    return adoption_differences.differences(minion, minion.document)
 
 
 def observe(salt: Salt, vm: str, spec: Spec = None) -> Answer:
@@ -79,7 +79,7 @@ def write_xml(salt: Salt, vm: str, item: dict[str, Any], spec: Spec = None) -> A
 @disrupts("shuts {vm} down", hits="vm")
 def shut_down(salt: Salt, vm: str, timeout: float) -> Answer:
     """Example: ``shut_down web9 180 confirm=web9``."""
-    adopt_system.shut_down(minion_of(salt).runner, vm, timeout=timeout, on_progress=log.info)
+    local_domain.shut_down(minion_of(salt).runner, vm, timeout=timeout, on_progress=log.info)
     return {"off": vm}
 
 
@@ -87,14 +87,14 @@ def shut_down(salt: Salt, vm: str, timeout: float) -> Answer:
 def undefine(salt: Salt, vm: str) -> Answer:
     """Example: ``undefine web9 confirm=web9``."""
     here = context(salt)
-    adopt_system.release(here.runner, here.cluster, vm)
+    local_domain.release(here.runner, here.cluster, vm)
     return {"released": vm}
 
 
 @disrupts("hands {vm} over to the cluster, which may stop or move it", hits="vm")
 def manage_resource(salt: Salt, vm: str) -> Answer:
     """Example: ``manage_resource web9 confirm=web9``."""
-    adopt_system.manage(minion_of(salt).runner, vm_resource(vm))
+    local_domain.manage(minion_of(salt).runner, vm_resource(vm))
     return {"managed": vm}
 
 

@@ -1,12 +1,12 @@
-"""The adapters of the module ``kvmha_cluster_wide``: see ``system_adapters``."""
+"""The adapters of the module ``kvmha_cluster_wide``: see ``adapters``."""
 
 from __future__ import annotations
 
-from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts
+from kvmha.compat.adapters import Answer, Salt, Spec, context, disrupts
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync.system_node_key import plan_authkey
-from kvmha.operations.cluster_wide import system_node as cluster_wide
-from kvmha.operations.key_rotation import system_node as rotation
+from kvmha.operations.cluster.cluster_wide import on_node as cluster_wide
+from kvmha.operations.cluster.key_rotation import on_node as rotation
+from kvmha.stack.corosync.node_key import plan_authkey
 
 
 def plan(salt: Salt, spec: Spec = None) -> Answer:

@@ -1,15 +1,15 @@
-"""The adapters of the module ``kvmha_maintenance``: see ``system_adapters``."""
+"""The adapters of the module ``kvmha_maintenance``: see ``adapters``."""
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import at_work
-from kvmha.compat.system_adapters import Answer, Salt, Spec, context, disrupts, minion_of
-from kvmha.observing.facts.system_incidents import incidents
-from kvmha.operations.maintenance import system_node as maintenance
-from kvmha.operations.node_removal import system_node as removal
-from kvmha.operations.patch import system_node as patch
-from kvmha.operations.shutdown import system_node as shutdown
-from kvmha.operations.vm_restart import system_node as vm_restart
+from kvmha.compat.adapters import Answer, Salt, Spec, context, disrupts, minion_of
+from kvmha.observing.readers.incidents import incidents
+from kvmha.operations.cluster.shutdown import on_node as shutdown
+from kvmha.operations.host.maintenance import on_node as maintenance
+from kvmha.operations.host.patch import on_node as patch
+from kvmha.operations.host.removal import on_node as removal
+from kvmha.operations.vm.restart import on_node as vm_restart
+from kvmha.stack.node_calls import at_work
 
 
 def restart_vm_plan(

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import Minion
-from kvmha.compat.system_adapters import Answer, Salt, Spec, disrupts
+from kvmha.compat.adapters import Answer, Salt, Spec, disrupts
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import system_qdevice as qdevice
-from kvmha.deployment import system_qdevice_minion as minion
-from kvmha.pillar import load_own
+from kvmha.operations.deployment import system_qdevice_minion as minion
+from kvmha.stack.corosync import qdevice
+from kvmha.stack.node_calls import Minion
+from kvmha.stack.pillar import load_own
 
 
 def certificate(_salt: Salt) -> Answer:

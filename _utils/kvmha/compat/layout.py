@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.deployment import node_steps
-from kvmha.spec import volumes
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import volumes
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.stages import node_steps
 
 
 def of_node(spec: ClusterSpec | None) -> dict[str, Any]:

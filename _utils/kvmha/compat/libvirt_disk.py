@@ -1,9 +1,9 @@
-"""The adapters of the module ``libvirt_disk``: see ``system_adapters``."""
+"""The adapters of the module ``libvirt_disk``: see ``adapters``."""
 
 from __future__ import annotations
 
-from kvmha.compat.system_adapters import Answer, Salt, Spec, context
-from kvmha.operations.vm_deletion.system_node import delete_files, plan_deletion
+from kvmha.compat.adapters import Answer, Salt, Spec, context
+from kvmha.operations.vm.deletion.on_node import delete_files, plan_deletion
 
 
 def delete_plan(salt: Salt, vm: str, spec: Spec = None) -> Answer:

@@ -4,20 +4,19 @@ from __future__ import annotations
 
 from typing import Any
 
+from kvmha.compat.adapters import Answer, Salt, Spec, context
 from kvmha.compat.offers import cpus, view
-from kvmha.compat.system_adapters import Answer, Salt, Spec, context
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.migration import system_node, system_running
-from kvmha.migration.offers import (
-    Question,
-)
-from kvmha.migration.system_host import Host
-from kvmha.vms.domain.needs import Needs
+from kvmha.stack.migration import on_node
+from kvmha.stack.migration import running as migration_running
+from kvmha.stack.migration.host import Host
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.vms.domain.needs import Needs
 
 
 def running(salt: Salt, vms: list[str], spec: Spec = None) -> Answer:
     """Changes nothing. Example: ``running '[web1]'``."""
-    found = system_running.running(Host(context(salt, spec).runner), vms)
+    found = migration_running.running(Host(context(salt, spec).runner), vms)
     domains = {
         name: {
             "needs": it.fit.needs,
@@ -42,7 +41,7 @@ def facts(
         targets = [node.name for node in here.cluster.nodes if here.cluster.moves]
     vms = tuple(vm.name for vm in here.cluster.vms)
     needs = {name: from_dict(Needs, data) for name, data in (domains or {}).items()}
-    offer = system_node.offer(here, Question(vms, targets=tuple(targets), needs=needs))
+    offer = on_node.offer(here, Question(vms, targets=tuple(targets), needs=needs))
     return {
         "memory": offer.memory,
         "huge_pages": offer.huge_pages,

@@ -6,10 +6,7 @@ from typing import Any
 
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
-from kvmha.migration.offers import (
-    Fit,
-    Offer,
-)
+from kvmha.stack.migration.offers import Fit, Offer
 
 
 def view(fit: Fit) -> dict[str, Any]:

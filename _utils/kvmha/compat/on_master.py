@@ -7,21 +7,20 @@ from dataclasses import replace
 from typing import Any
 
 import kvmha
-from kvmha.adoption import system_master_vm as adoption
 from kvmha.core.converge import checked
 from kvmha.core.errors import Refused, texts
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
-from kvmha.deployment import preflight as deployment_preflight
-from kvmha.deployment import system_failover as failover
-from kvmha.deployment import system_plan
-from kvmha.jobs import system_gather, system_preflight
-from kvmha.jobs import system_health as health
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.observing.facts import failover_result
+from kvmha.jobs import gather, health
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect, Failovers
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.deployment import preflight as deployment_preflight
+from kvmha.operations.deployment import system_failover as failover
+from kvmha.operations.deployment import system_plan, system_survey
+from kvmha.operations.vm.adoption import on_master as adoption
+from kvmha.stack.fencing import failover_result
 
 
 def adoption_plan(master: Master, vm: str, node: str = "", live: bool = False) -> dict[str, Any]:
@@ -77,7 +76,7 @@ def look(master: Master, silent: float = 0, **options: Any) -> dict[str, Any]:
     needs = (LOCAL if options.get("light") else USUAL) | {
         more[it] for it in more if options.get(it)
     }
-    snapshot = system_gather.observe_cluster(
+    snapshot = gather.observe_cluster(
         nodes, needs, settle=options.get("settle", 0), all_drift=options.get("drift") == "all"
     )
     return dict(to_dict(snapshot))
@@ -92,7 +91,7 @@ def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
 def preflight(master: Master) -> dict[str, list[str]]:
     """Return the ``problems`` of the hosts that speak against a deployment, and ``notes``."""
     pillar, cluster = master.cluster(None)
-    seen = system_preflight.observe(master, cluster, pillar)
+    seen = system_survey.observe(master, cluster, pillar)
     seen = seen.without(seen.snapshot.out_of_service)
     problems = deployment_preflight.check(cluster, seen.answers, window=seen.window)
     notes = deployment_preflight.notes(cluster, seen.answers)

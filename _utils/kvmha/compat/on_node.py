@@ -6,12 +6,11 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.host import platforms
-from kvmha.host import system as host
-from kvmha.host.system_homes import housed
-from kvmha.observing.facts import system_host
-from kvmha.pillar import load_own
-from kvmha.storage import system_marks as marks
+from kvmha.observing.readers import host as readers_host
+from kvmha.stack.host import host, platforms
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pillar import load_own
+from kvmha.stack.storage import marks
 
 
 def place(salt: Mapping[str, Any], vm: Any, item: Any = None, **given: Any) -> Any:
@@ -66,7 +65,7 @@ def observe(
         "heartbeats": lambda: {vm.name: heartbeat(vm.name) for vm in cluster.vms},
         "files": files,
         "proof": lambda: marks.read_proofs(cluster),
-        "disks": lambda: system_host.disks(cluster),
+        "disks": lambda: readers_host.disks(cluster),
     }
     seen = dict(functions["filesystem.write_test_files"](spec, mark)) if mark else {}
     for aspect in looks if aspects is None else aspects:

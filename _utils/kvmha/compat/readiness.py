@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.secrets import is_secret
-from kvmha.fencing import system_fencer as fencers
-from kvmha.fencing import system_sbd as sbd
-from kvmha.observing.facts import system_settings as settings
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.system_cib import require_cib
+from kvmha.observing.readers import settings
+from kvmha.stack.fencing import fencer, sbd
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.live_cib import require_cib
 
 
 def answer(here: NodeContext) -> dict[str, Any]:
@@ -28,7 +27,7 @@ def answer(here: NodeContext) -> dict[str, Any]:
             return empty
 
     def fencing() -> Any:
-        return fencers.answers(runner, names)["problems"] if here.node == names[0] else []
+        return fencer.answers(runner, names)["problems"] if here.node == names[0] else []
 
     return {
         "cmap": read("corosync", lambda: settings.cmap(runner), {}),

@@ -1,1 +1,1 @@
-"""What every subject builds on: plans, errors, waiting, running programs, writing files."""
+"""The lowest layer, used everywhere: plans, errors, waiting, running programs, writing files."""

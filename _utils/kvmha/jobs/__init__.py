@@ -1,1 +1,1 @@
-"""What every job of the master needs: lock, health checks, state runs on the nodes, progress."""
+"""The machinery of every job on the master: runner, lock, health checks, calls to the nodes."""

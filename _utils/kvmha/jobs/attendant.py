@@ -13,7 +13,7 @@ from kvmha.core.errors import Refused
 from kvmha.jobs import progress
 
 if TYPE_CHECKING:
-    from kvmha.spec.cluster import ClusterSpec
+    from kvmha.model.cluster import ClusterSpec
 
 
 @dataclass

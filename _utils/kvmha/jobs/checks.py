@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.storage import system_marks as marks
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.storage import marks
 
 _VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")
 

@@ -7,17 +7,16 @@ from typing import Any
 
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
-from kvmha.host import platforms
-from kvmha.host import system_kernel as kernel
-from kvmha.host.system_homes import housed
-from kvmha.pacemaker.cib import masking
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.system_agents import Catalogue
-from kvmha.pillar.document import secrets_of
-from kvmha.resources import desired
-from kvmha.resources.system_agent_types import Typed
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt.system_migration_default import on_this_host
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import kernel, platforms
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pacemaker.agents import Catalogue
+from kvmha.stack.pacemaker.cib import masking
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pillar.document import secrets_of
+from kvmha.stack.resources import desired
+from kvmha.stack.resources.system_agent_types import Typed
+from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
 _Data = Mapping[str, Any]
 

@@ -8,10 +8,10 @@ from dataclasses import replace
 from kvmha.core import files
 from kvmha.core.errors import texts
 from kvmha.jobs.run_record import Excused, Excuses
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import sickness
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
 
 RECORD = "excused.json"
 _CONTINUED_WITHIN = 24 * 3600  # seconds; after that, the same command is a new job

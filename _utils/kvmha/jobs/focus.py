@@ -6,14 +6,14 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Concatenate, ParamSpec
 
-from kvmha.calls import system_node_calls as node_calls
-from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.errors import KvmhaError, of_system
 from kvmha.core.names import vm_resource
-from kvmha.observing.facts import system as facts
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, Crm
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.observing.readers import on_node as readers
+from kvmha.stack import node_calls
+from kvmha.stack.node_calls import NodeContext, looks
 
 P = ParamSpec("P")
 
@@ -76,7 +76,7 @@ class FirstLook:
 @looks
 def first_look(here: NodeContext, aspects: frozenset[Aspect], focus: Focus) -> FirstLook:
     """Observe this node, and answer those requests of ``focus`` that are meant for it."""
-    node = facts.observe(here, aspects, vms=focus.vms or None)
+    node = readers.observe(here, aspects, vms=focus.vms or None)
     requests = focus.requests[-1:] if here.node == focus.target and node.is_quorate else ()
     if focus.is_served_by(here.cluster, node):
         requests = focus.requests

@@ -7,9 +7,9 @@ from typing import Any
 
 from kvmha.core.converge import checked
 from kvmha.core.plan import Plan
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs.system_health import check_gate, gate_facts, notes
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import incidents
+from kvmha.jobs.health import check_gate, gate_facts, notes
+from kvmha.jobs.salt_adapter.master import Master
 
 
 def wait_for_gate(

@@ -7,12 +7,12 @@ from dataclasses import replace
 
 from kvmha.core import printable
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import system_nodes
+from kvmha.jobs import nodes as jobs_nodes
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
+from kvmha.jobs.nodes import Nodes, Wait, is_silent
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.observing.facts.system import observe
+from kvmha.observing.readers.on_node import observe
 
 
 def observe_cluster(
@@ -71,10 +71,10 @@ def snapshot_of(nodes: Nodes, answers: Mapping[str, ObservedNode | Unknown]) -> 
     """Return the cluster by ``answers``. A node cannot answer under another name."""
 
     def node(name: str) -> ObservedNode:
-        answer = answers.get(name, system_nodes.SILENT)
+        answer = answers.get(name, jobs_nodes.SILENT)
         if isinstance(answer, ObservedNode):
             return replace(answer, name=name)
-        if answer == system_nodes.SILENT:
+        if answer == jobs_nodes.SILENT:
             return ObservedNode.unseen(name)
         why = Unknown(printable.line(answer.reason))
         return ObservedNode.unseen(name, why, answered=not is_silent(answer))

@@ -8,11 +8,11 @@ from typing import Any
 
 from kvmha.core.errors import Problem, texts
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs import system_gather
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs.system_checks import write_test_files
-from kvmha.jobs.system_nodes import Nodes, is_silent
+from kvmha.jobs import excuses, gather, incidents
+from kvmha.jobs.checks import write_test_files
+from kvmha.jobs.nodes import Nodes, is_silent
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import cluster as problems_cluster
@@ -20,8 +20,6 @@ from kvmha.observing.problems import gates, guests, sickness
 from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.grouping import grouped
 from kvmha.observing.problems.status import combined
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
 
 # Costly, and judged by no gate and no step after one.
 _FOR_REPORTS = {Aspect.RESTARTS, Aspect.VM_BACKUPS, Aspect.EVENTS, Aspect.SERVICES}
@@ -129,7 +127,7 @@ def observe(
 ) -> Snapshot:
     """Return a new snapshot of ``nodes``, by default of all in service; see ``observe_cluster``."""
     names = master.in_service(cluster) if nodes is None else nodes
-    snapshot = system_gather.observe_cluster(
+    snapshot = gather.observe_cluster(
         Nodes.of(master, pillar, cluster), needs, names=names, needed=needed, settle=settle
     )
     snapshot = replace(snapshot, time=master.world.now())

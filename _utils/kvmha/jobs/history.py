@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import Minion, lasts
-from kvmha.history.system_exchange import take_from_master
-from kvmha.history.system_store import Batch, Store
+from kvmha.stack.history.exchange import take_from_master
+from kvmha.stack.history.store import Batch, Store
+from kvmha.stack.node_calls import Minion, lasts
 
 
 @lasts  # so the next command does not wait for it

@@ -12,10 +12,10 @@ from typing import Any
 
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError, Problem, Refused, texts
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Host
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests
-from kvmha.salt_adapter.system_salt_master import Master
 
 
 def remember(master: Master, snapshot: Snapshot) -> None:

@@ -6,28 +6,26 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.calls import system_node_calls as node_calls
 from kvmha.core import files
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import system_gather as gather
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs import system_lock as lock
+from kvmha.jobs import gather, incidents, lock
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.system_checks import plan_votes
-from kvmha.jobs.system_focus import FirstLook, Focus, first_look
-from kvmha.jobs.system_health import keep_as_latest, observe
-from kvmha.jobs.system_nodes import C, Nodes, Wait, required
+from kvmha.jobs.checks import plan_votes
+from kvmha.jobs.focus import FirstLook, Focus, first_look
+from kvmha.jobs.health import keep_as_latest, observe
+from kvmha.jobs.nodes import C, Nodes, Wait, required
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import allowance
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect, Crm, MinionState
 from kvmha.observing.facts.leader import leader
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
-from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
+from kvmha.stack import node_calls
 
 P = ParamSpec("P")
 R = TypeVar("R")

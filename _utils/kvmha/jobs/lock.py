@@ -16,11 +16,11 @@ from urllib.parse import quote
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import utc
-from kvmha.history.caller import started_by
-from kvmha.resources import migration_time
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.salt_adapter import commands
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.history.caller import started_by
+from kvmha.stack.resources import migration_time
 
 # Closing any descriptor of a file ends the process's lock on it, so each is opened only once.
 _held: dict[Path, BinaryIO] = {}

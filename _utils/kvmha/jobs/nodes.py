@@ -7,21 +7,18 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from kvmha.calls import system_node_calls as node_calls
-from kvmha.calls.system_node_calls import AT_WORK, Minion, NodeContext
 from kvmha.core import files, printable, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
-from kvmha.history.system_store import Batch
-from kvmha.jobs import progress
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_history import receive
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter import waiting
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.waiting import Replies, Silent
-from kvmha.spec.cluster import ClusterSpec, Deadlines
+from kvmha.jobs import incidents, lock, progress
+from kvmha.jobs.history import receive
+from kvmha.jobs.salt_adapter import commands, waiting
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.waiting import Replies, Silent
+from kvmha.model.cluster import ClusterSpec, Deadlines
+from kvmha.stack import node_calls
+from kvmha.stack.history.store import Batch
+from kvmha.stack.node_calls import AT_WORK, Minion, NodeContext
 
 C = TypeVar("C", bound=NodeContext | Minion)
 P = ParamSpec("P")

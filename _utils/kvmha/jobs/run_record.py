@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:  # every command loads this file, and few need these
+    from kvmha.model.cluster import ClusterSpec
+    from kvmha.model.vms import Vm
     from kvmha.observing.facts.snapshot import Snapshot
-    from kvmha.spec.cluster import ClusterSpec
-    from kvmha.vms.schema import Vm
 
 PowerCuts = set[tuple[str, int]]  # VM and time
 

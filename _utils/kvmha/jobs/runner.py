@@ -14,16 +14,14 @@ from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import confirmation, names_in
 from kvmha.core.plan import Disruption, Plan
-from kvmha.jobs import attendant, progress
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
+from kvmha.jobs import attendant, incidents, lock, progress
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter import commands
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import refuse_unconfirmed
 from kvmha.jobs.window import next_start
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter.modules import refuse_unconfirmed
-from kvmha.salt_adapter.system_salt_master import Master
 
 
 @dataclass(frozen=True)

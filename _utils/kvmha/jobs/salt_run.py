@@ -11,13 +11,11 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector
 from kvmha.core.names import names_in as names_in  # noqa: PLC0414 - for the runner's files
 from kvmha.core.plan import Plan
-from kvmha.jobs import progress
-from kvmha.jobs import system_lock as lock
-from kvmha.salt_adapter import misplaced
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter.log import keep_quiet
-from kvmha.salt_adapter.modules import exit_status, is_for_people, is_refusal
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import lock, progress
+from kvmha.jobs.salt_adapter import commands, misplaced
+from kvmha.jobs.salt_adapter.log import keep_quiet
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, is_refusal
 
 
 def answer_of(
@@ -84,7 +82,7 @@ def view(
 def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]:
     if not any(map(is_selector, kwargs.get("vms", ()))):
         return kwargs
-    from kvmha.jobs.system_selection import selected  # noqa: PLC0415 - ADR 80
+    from kvmha.jobs.selection import selected  # noqa: PLC0415 - ADR 80
 
     vms = master.call(selected, words=kwargs["vms"])
     misplaced.selects(vms)
@@ -103,6 +101,6 @@ def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion:
 
 def with_file(opts: Mapping[str, Any], line: str) -> str:
     """Return ``line``; where it is about a pillar file that Salt cannot read, with its path."""
-    from kvmha.pillar.system import unread  # noqa: PLC0415 - ADR 80
+    from kvmha.stack.pillar.system_files import unread  # noqa: PLC0415 - ADR 80
 
     return unread(line, opts["pillar_roots"])

@@ -18,7 +18,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
-from kvmha.salt_adapter import system_pki as pki
+from kvmha.jobs.salt_adapter import pki
 
 _LARGEST = 256 * MIB  # unpacked
 

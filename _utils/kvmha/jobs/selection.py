@@ -8,13 +8,13 @@ from fnmatch import fnmatchcase
 
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector
-from kvmha.jobs.system_gather import observe_cluster
-from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs.gather import observe_cluster
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
 
 
 def selected(master: Master, words: Sequence[str], kinds: tuple[str, ...] = ("",)) -> list[str]:

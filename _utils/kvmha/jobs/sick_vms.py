@@ -6,9 +6,9 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kvmha.core.plan import Plan
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work
+from kvmha.jobs import excuses
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work
 from kvmha.observing.problems import sickness
 
 

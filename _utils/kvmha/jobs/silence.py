@@ -6,10 +6,10 @@ import shlex
 
 from kvmha.core.errors import Problem
 from kvmha.core.salt_commands import salt_call
+from kvmha.jobs.salt_adapter import pki
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
 
 # Hashes the lines that key.finger does. In Salt 3008.3, salt-key -f hashes the whole file.
 _COMPARE = "| sha256sum with {1} --local key.finger there, then"

@@ -1,1 +1,1 @@
-"""The whole document (``cluster``), which holds the keys of all subjects, and its reader."""
+"""The pillar's keys as typed data, with their reader. It does no I/O; ``cluster`` is the root."""

@@ -8,21 +8,21 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync.schema import Corosync
-from kvmha.corosync.schema_quorum import Qdevice
-from kvmha.drills.schema import Drill
-from kvmha.fencing.schema import Fencing
-from kvmha.monitoring.schema import Monitoring
-from kvmha.notifications.schema import Notifications
-from kvmha.pacemaker.schema import Cib
-from kvmha.resources.schema_placement import Capacity, Placement
-from kvmha.resources.schema_tiers import Tier
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, part, parts, permission, section
-from kvmha.spec.part import agents, unmanaged
-from kvmha.storage.schema import Filesystem, Storage
-from kvmha.vm_backup.schema import VmBackups
-from kvmha.vms.schema import Libvirt, Vm, VmDefaults
+from kvmha.model.cib import Cib
+from kvmha.model.corosync import Corosync
+from kvmha.model.corosync.quorum import Qdevice
+from kvmha.model.drills import Drill
+from kvmha.model.fencing import Fencing
+from kvmha.model.monitoring import Monitoring
+from kvmha.model.notifications import Notifications
+from kvmha.model.part import agents, unmanaged
+from kvmha.model.placement import Capacity, Placement
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, part, parts, permission, section
+from kvmha.model.storage import Filesystem, Storage
+from kvmha.model.tiers import Tier
+from kvmha.model.vm_backups import VmBackups
+from kvmha.model.vms import Libvirt, Vm, VmDefaults
 
 # What kvmha can leave alone in an adopted cluster, and what one gets by giving it to kvmha.
 AS_FOUND = {

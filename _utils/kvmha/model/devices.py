@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from kvmha.core.memo import derived
-from kvmha.schema.fields import Meta, values_in
-from kvmha.spec import volumes
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import volumes
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.fields import Meta, values_in
 
 
 def devices(spec: ClusterSpec) -> Iterator[tuple[str, str]]:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, field
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, field
 
 # What each fault does, for the reference page and for people; who makes them is kvmha_fault.
 FAULTS = {

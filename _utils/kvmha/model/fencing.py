@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, field
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, field
 
 SBD = "sbd"  # what the levels call SBD's disks
 OK, DEGRADED, LOST = "ok", "degraded", "lost"

@@ -11,9 +11,9 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.values import MS_PER
-from kvmha.schema.fields import Meta, class_of, classes_of, default_of, fields_of
-from kvmha.schema.written import is_list, limits, summary, written
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
+from kvmha.model.schema.written import is_list, limits, summary, written
 
 Schema = dict[str, Any]
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, part
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, part
 
 WEBHOOK = "webhook"
 TLS_PORT = 465  # RFC 8314

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
-from kvmha.corosync.schema import CorosyncPart
-from kvmha.pacemaker.schema import Cib
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, section
+from kvmha.model.cib import Cib
+from kvmha.model.corosync import CorosyncPart
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, section
 
 
 def unmanaged() -> Any:

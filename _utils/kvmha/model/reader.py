@@ -10,11 +10,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.schema import kinds, places
-from kvmha.schema.fields import Meta, class_of, default_of, fields_of
-from kvmha.schema.form_yaml import KEY
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm, VmDefaults
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema import kinds, places
+from kvmha.model.schema.fields import Meta, class_of, default_of, fields_of
+from kvmha.model.schema.form_yaml import KEY
+from kvmha.model.vms import Vm, VmDefaults
 
 _UNSET = ("", None)
 

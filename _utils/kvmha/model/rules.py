@@ -7,10 +7,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
 
 Check = Callable[[ClusterSpec], Iterable[Problem]]
-ObjectsCheck = Callable[[Any], Iterable[Problem]]  # takes kvmha.resources.rules.objects.Objects
+ObjectsCheck = Callable[
+    [Any], Iterable[Problem]
+]  # takes kvmha.stack.resources.rules.objects.Objects
 
 
 @dataclass(frozen=True)

@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, section
-from kvmha.spec.cluster import Cluster, ClusterSpec, Consent, Node
-from kvmha.storage.schema import Storage
+from kvmha.model.cluster import Cluster, ClusterSpec, Consent, Node
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, section
+from kvmha.model.storage import Storage
 
 
 @vocabulary(frozen=True)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, part
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, part
 
 
 @vocabulary(frozen=True)

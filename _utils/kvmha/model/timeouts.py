@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
 
 _COEFFICIENT = 650  # corosync.conf(5), token_coefficient
 _STONITH_LEAST = 60_000

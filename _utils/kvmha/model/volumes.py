@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.memo import derived
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.lvm.schema import LogicalVolume
-from kvmha.vms.libvirt.schema_pools import Pool, PoolVolume
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.lvm import LogicalVolume
+from kvmha.model.vms.pools import Pool, PoolVolume
 
 
 def volumes(spec: ClusterSpec) -> Iterator[LogicalVolume]:

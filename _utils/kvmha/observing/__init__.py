@@ -1,1 +1,1 @@
-"""Observing a cluster: facts, then problems, then views."""
+"""Observing a cluster: readers on the nodes report facts, which become problems and views."""

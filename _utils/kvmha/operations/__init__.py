@@ -1,1 +1,1 @@
-"""Jobs on a running cluster, a folder for each: the master's part and the node's."""
+"""One folder for each thing that a user asks for, with its ``on_master`` and ``on_node`` parts."""

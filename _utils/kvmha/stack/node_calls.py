@@ -22,15 +22,15 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
 from kvmha.core.unknown import Unknown
-from kvmha.host.system_homes import housed
-from kvmha.pillar import load_own
-from kvmha.pillar.document import own_document, secrets_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.model.vms import Vm
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import own_document, secrets_of
 
 if typing.TYPE_CHECKING:
-    from kvmha.host.platforms import Platform
+    from kvmha.stack.host.platforms import Platform
 
 F = TypeVar("F", bound=Callable[..., Any])
 SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
@@ -64,7 +64,7 @@ class Minion:
     @property
     def platform(self) -> Platform:
         """The minion's distribution."""
-        from kvmha.host import platforms  # noqa: PLC0415
+        from kvmha.stack.host import platforms  # noqa: PLC0415
 
         return platforms.for_grains(self.grains)
 
@@ -79,7 +79,7 @@ class Minion:
         except KvmhaError:
             if not (self.digest and self.opts.get("master_uri")):
                 raise
-        from kvmha.pillar.system_salt import renew  # noqa: PLC0415
+        from kvmha.stack.pillar.system_salt import renew  # noqa: PLC0415
 
         self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
         renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
@@ -187,15 +187,15 @@ def answer(
 
 def _act(minion: Minion, action: Callable[[], object]) -> object:
     """Run ``action``. Notify of a failed task, since the command may be gone by then."""
-    from kvmha.vms.tasks import record, system  # noqa: PLC0415
+    from kvmha.stack.vms.tasks import record, tasks  # noqa: PLC0415
 
     def notify(task: record.Record) -> None:
-        from kvmha.notifications.system_outbox import post  # noqa: PLC0415
+        from kvmha.stack.notifications.outbox import post  # noqa: PLC0415
 
         if task.kind not in record.GIVING_WAY:  # backups and proofs have messages of their own
             post("task_failed", f"The {task.kind} of {task.vm} has failed: {task.outcome}")
 
-    with system.watched(notify):
+    with tasks.watched(notify):
         done = action()
     if not isinstance(done, Plan):
         return done

@@ -13,21 +13,21 @@ from multiprocessing import get_context
 from multiprocessing.process import BaseProcess
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
-from kvmha.history import caller
-from kvmha.host import system_timer as timer
-from kvmha.host.desired_timer import Settings
-from kvmha.vm_backup import system_due as due
-from kvmha.vm_backup.desired import TICK_SECONDS, TIMER
-from kvmha.vm_backup.format_records import BACKUP, PROOF
-from kvmha.vm_backup.proof.system import prove
-from kvmha.vm_backup.schedule import Run
-from kvmha.vm_backup.system_probe import probe
-from kvmha.vm_backup.system_slots import Slots
-from kvmha.vm_backup.take.system import back_up
+from kvmha.stack.history import caller
+from kvmha.stack.host import timer
+from kvmha.stack.host.desired_timer import Settings
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup.desired import TICK_SECONDS, TIMER
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF
+from kvmha.stack.vm_backup.probe import probe
+from kvmha.stack.vm_backup.proof.proof import prove
+from kvmha.stack.vm_backup.schedule import Run
+from kvmha.stack.vm_backup.slots import Slots
+from kvmha.stack.vm_backup.take.take import back_up
+from kvmha.unattended import backups_due
 
 _ROOT = Path("/")
 POLL_SECONDS = 2.0
@@ -75,7 +75,7 @@ class Dispatcher:
         self._next_look = time.monotonic() + TICK_SECONDS
         here = self._here = self._settings()
         self._waiting = list(
-            filter(self._may_start, due.runs(here, {run.vm for run in self._children}))
+            filter(self._may_start, backups_due.runs(here, {run.vm for run in self._children}))
         )
         if error := probe(here, self._root):  # so no guest is frozen, and no retry is put off
             raise KvmhaError(f"backups wait: {error}")

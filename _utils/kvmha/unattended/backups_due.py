@@ -7,21 +7,21 @@ from collections.abc import Collection
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.crm import of_crm_mon
 from kvmha.observing.facts.leader import leader
-from kvmha.pacemaker import system as pacemaker
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, Attempts, History
-from kvmha.vm_backup.schedule import Run
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.system_node import clean_up
-from kvmha.vm_backup.take.system_turn import hosts_of
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import holder, vm_lock
-from kvmha.vms.tasks.record import DONE, RUNNING
-from kvmha.vms.tasks.system import latest
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, Attempt, Attempts, History
+from kvmha.stack.vm_backup.on_node import clean_up
+from kvmha.stack.vm_backup.schedule import Run
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.take.turn import hosts_of
+from kvmha.stack.vms.lock import holder, vm_lock
+from kvmha.stack.vms.tasks.record import DONE, RUNNING
+from kvmha.stack.vms.tasks.tasks import latest
 
 # After a task that has left no attempt in the history. A proof may have read for hours by then.
 _REST_SECONDS = {BACKUP: 900, PROOF: 6 * 3600}

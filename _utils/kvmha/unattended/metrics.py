@@ -18,24 +18,24 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_running as corosync_running
-from kvmha.fencing import system_sbd as sbd
-from kvmha.host import system_timer as timer
-from kvmha.host.system_restarts import outstanding
-from kvmha.monitoring import desired
-from kvmha.notifications.system_outbox import delays
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.views import format_prometheus, metrics
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.resources import desired as resources_desired
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_health as storage
-from kvmha.storage import system_marks as marks
-from kvmha.vms import system_backup_state as backups
-from kvmha.vms.libvirt import migration_default
-from kvmha.vms.libvirt.system_migration_default import on_this_host
-from kvmha.vms.usage import system as usage
+from kvmha.stack.corosync import corosync
+from kvmha.stack.corosync import running as corosync_running
+from kvmha.stack.fencing import sbd
+from kvmha.stack.host import timer
+from kvmha.stack.host.restarts import outstanding
+from kvmha.stack.monitoring import desired
+from kvmha.stack.notifications.outbox import delays
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.storage import health as storage
+from kvmha.stack.storage import marks
+from kvmha.stack.vms import backup_state
+from kvmha.stack.vms.libvirt import migration_default
+from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
+from kvmha.stack.vms.usage import usage
 
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
 
@@ -97,7 +97,7 @@ def observe(
         "multipath": lambda: storage.paths(runner, DISK_SECONDS),
         "usage": lambda: usage.of_host(runner) if spec.vms else {},
         "proofs": lambda: marks.read_proofs(spec) if calm else {},
-        "backups": lambda: backups.histories(spec) if calm else {},
+        "backups": lambda: backup_state.histories(spec) if calm else {},
         **{disk: partial(sbd.read_disk, disk) for disk in spec.fencing.disks},
         **{item.mount: partial(storage.used, item, DISK_SECONDS / 2) for item in filesystems},
     }
@@ -116,8 +116,8 @@ def observe(
         drift={part: count for part, count in drift.items() if count is not None},
         proofs=read.get("proofs", {}),
         backups=read.get("backups", {}),
-        backups_error=backups.directory_error(),
-        backups_since=backups.scheduled_since(),
+        backups_error=backup_state.directory_error(),
+        backups_since=backup_state.scheduled_since(),
         time=time.time(),
         undelivered=attempt("notifications", delays, {}),
         unreachable=attempt("storage-watch", storage.unreachable, {}),

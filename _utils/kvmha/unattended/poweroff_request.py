@@ -10,11 +10,11 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.agents.state import POWEROFF, RUN
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.poweroff_verb import OWN_PART
+from kvmha.stack.agents.state import POWEROFF, RUN
+from kvmha.unattended.poweroff_verb import OWN_PART
 
 log = logging.getLogger(__name__)
 

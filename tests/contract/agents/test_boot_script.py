@@ -12,12 +12,12 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.host import system_boot as boot
-from kvmha.host.desired_boot import HOLD, MOUNT, PROGRAM, UNITS
-from kvmha.notifications.system_boot import conditions
-from kvmha.pacemaker.cib import document, merge
-from kvmha.pillar import load
-from kvmha.resources import desired
+from kvmha.stack.host import boot
+from kvmha.stack.host.desired_boot import HOLD, MOUNT, PROGRAM, UNITS
+from kvmha.stack.pacemaker.cib import document, merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.unattended.watcher.boot import conditions
 
 # Each pause between two rounds runs the next of the test's events; without one, the script ends.
 STANDINS = r"""

@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from kvmha.resources.agents.controld import SCRIPT
+from kvmha.stack.resources.agents.controld import SCRIPT
 
 NODES = {
     "well": "member=1 left_reason=unknown need_fencing=0 add_time=498 fail_monotime=0",

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.pillar import load
-from kvmha.resources import vms
-from kvmha.spec.cluster import xml_path
-from kvmha.vms import desired_monitor as guest_monitor
-from kvmha.vms.domain import desired as build
+from kvmha.model.cluster import xml_path
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import vms
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain import desired
 from lab import guest
 from tests.contract.stack.vms.libvirt.test_client import private_libvirtd, virsh
 from tests.support.real.libvirtd import as_system
@@ -41,9 +41,9 @@ def resource_agent(spec, libvirt, tmp_path):
     folder = Path(spec.folder_of(vm))
     folder.mkdir(parents=True)
     (folder / "disk0.raw").write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
-    Path(xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
-    program = Path(guest_monitor.path(spec, vm))
-    program.write_text(guest_monitor.script(spec, vm))
+    Path(xml_path(spec, vm)).write_text(desired.desired_xml(spec, vm, desired.Observed()))
+    program = Path(desired_monitor.path(spec, vm))
+    program.write_text(desired_monitor.script(spec, vm))
     program.chmod(0o755)
     (params,) = vms.primitive(spec, vm).params
     parameters = {f"OCF_RESKEY_{name}": str(value) for name, value in params.values.items()}
@@ -63,7 +63,7 @@ def resource_agent(spec, libvirt, tmp_path):
 
 @pytest.mark.slow
 def test_start_waits_for_the_guest_and_a_hung_one_is_restarted(spec, libvirt, agent):
-    log = Path(build.serial_log(spec, spec.vms[0]))
+    log = Path(desired.serial_log(spec, spec.vms[0]))
     code, output = agent("start")
     assert code == 0, output
     assert log.read_text().startswith("boot kvmha"), "it was up before its guest spoke"

@@ -14,9 +14,8 @@ import time
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.vms import desired_monitor as guest_monitor
-from kvmha.vms import system_stalls as stalls
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import desired_monitor, stalls
 from tests.support.real.libvirtd import as_system
 
 PATIENT = "10min"  # longer than a test waits for the program
@@ -93,7 +92,7 @@ def asked(example, changed, tmp_path):
         }
         spec = load(changed(example("lab"), changes))
         program = tmp_path / "monitor"
-        program.write_text(guest_monitor.script(spec, spec.vms[0]))
+        program.write_text(desired_monitor.script(spec, spec.vms[0]))
         program.chmod(0o755)
         (tmp_path / "stand-in").write_text(stand_in)
         argv = ["env", f"BASH_ENV={tmp_path}/stand-in", program]

@@ -11,18 +11,17 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.operations.vm_power import system_resume
-from kvmha.pillar import load
-from kvmha.resources import vms
-from kvmha.resources.agents import virtual_domain
-from kvmha.spec.cluster import xml_path
-from kvmha.vms import desired_monitor, system_paused
-from kvmha.vms import system_stalls as stalls
-from kvmha.vms.domain import desired
+from kvmha.model.cluster import xml_path
+from kvmha.operations.vm.power import resume
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import vms
+from kvmha.stack.resources.agents import virtual_domain
+from kvmha.stack.vms import desired_monitor, paused, stalls
+from kvmha.stack.vms.domain import desired
 from lab import shell
 from lab.guest_client import Guest
 from tests.support.real import agent_guest, libvirtd
@@ -125,17 +124,17 @@ def host(example, changed, tmp_path_factory, monkeypatch):
 def test_a_guest_resumes_with_every_write_and_is_restarted_after_a_panic(host):
     before = host.boot()
     with host.full():
-        assert system_paused.by_io_error(host.folder) == (VM,)
+        assert paused.by_io_error(host.folder) == (VM,)
         os.utime(host.xml.with_name("serial.log"), (0, 0))
         (host.folder / f"vms/{VM}.serial").unlink()
         assert not host.fails()
         with pytest.raises(KvmhaError, match="has paused again"):
-            system_resume.resume(host.here, VM)
+            resume.resume(host.here, VM)
     assert not host.fails()
     until(lambda: host.state().startswith("running") and host.guest.status().grown == 2)
     after = host.guest.status()
     assert (after.boot, after.disk_errors) == (before.boot, 0)
-    assert not system_paused.by_io_error(host.folder)
+    assert not paused.by_io_error(host.folder)
 
     host.virsh("inject-nmi")
     until(lambda: host.state() == "crashed (panicked)")
@@ -153,11 +152,11 @@ def test_only_the_pause_of_an_io_error_is_ended(host):
     assert host.stays(IO_ERROR), "a job holds it"
     stalls.release(VM)
     assert host.stays(IO_ERROR, interval=0), "a probe"
-    assert system_resume.resume(host.here, VM).notes == (f"{VM} runs on h1",)
+    assert resume.resume(host.here, VM).notes == (f"{VM} runs on h1",)
     host.virsh("suspend")
     assert host.stays("paused (user)", interval=3)
-    assert "paused (user)" in system_paused.by_other_causes(host.folder)[VM]
-    assert "resume on h1" in system_resume.resume(host.here, VM).text()
+    assert "paused (user)" in paused.by_other_causes(host.folder)[VM]
+    assert "resume on h1" in resume.resume(host.here, VM).text()
 
     with host.full():  # save and restore are the stand-in for a migration
         host.virsh("save", saved := str(host.folder / "saved"))

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from kvmha.core import files
-from kvmha.resources.agents.lvmlockd import SCRIPT
+from kvmha.stack.resources.agents.lvmlockd import SCRIPT
 from tests.support.real.cluster_of_one import running
 
 STOCK = "resource.d/heartbeat/lvmlockd"

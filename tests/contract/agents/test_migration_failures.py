@@ -8,14 +8,14 @@ import time
 import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.jobs import system_vm_power as vm_power
-from kvmha.notifications.events import Memory
-from kvmha.notifications.look import Look
-from kvmha.operations.vm_move import system_node as vm_move
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import history
-from kvmha.resources import system as resources
-from kvmha.resources.transition.outcome import MigrationFailed
+from kvmha.operations.vm.move import on_node as vm_move
+from kvmha.stack.notifications.events import Memory
+from kvmha.stack.notifications.look import Look
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.transition.outcome import MigrationFailed
+from kvmha.stack.vms import vm_power
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 

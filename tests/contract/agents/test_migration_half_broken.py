@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.agents.state import HAS_UPLINK, NO_STARTS, NO_UPLINK
-from kvmha.operations.vm_move import system_node as vm_move
-from kvmha.resources.transition.outcome import MigrationFailed
-from kvmha.resources.uplink_watch import BONUS
+from kvmha.operations.vm.move import on_node as vm_move
+from kvmha.stack.agents.state import HAS_UPLINK, NO_STARTS, NO_UPLINK
+from kvmha.stack.resources.transition.outcome import MigrationFailed
+from kvmha.stack.resources.uplink_watch import BONUS
 from tests.contract.agents.test_migration_failures import ABORTED, BY_HAND, held_move, op_id, stayed
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 

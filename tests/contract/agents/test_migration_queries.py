@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from kvmha.resources.agents.virtual_domain import SCRIPT
+from kvmha.stack.resources.agents.virtual_domain import SCRIPT
 from tests.support.real.standin_vms import DISPATCH
 
 NODES = "".join(f'<node_state id="{it}" uname="{it}" join="member"/>' for it in "abc")

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from kvmha.agents.scripts import script
-from kvmha.corosync import format_cmap as corosync_cmap
+from kvmha.stack.agents.scripts import script
+from kvmha.stack.corosync import format_cmap as corosync_cmap
 from tests.support.real.cluster_of_one import CONF
 
 STEPS = """\

@@ -11,8 +11,8 @@ from lxml.builder import E
 
 from kvmha.core import files
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources.agents.retry import SCRIPT
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources.agents.retry import SCRIPT
 from tests.contract.stack.resources.test_system_room import Site, vm
 from tests.support.small_tmpfs import fill, tmpfs
 

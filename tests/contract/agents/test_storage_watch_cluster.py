@@ -9,9 +9,9 @@ import itertools
 
 import pytest
 
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load
-from kvmha.resources.agents.storage_watch import SCRIPT
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.agents.storage_watch import SCRIPT
 from tests.support.real.cluster_of_three import HOSTS, VERSIONS, started, until
 from tests.support.real.watching_hosts import STANDIN_CLOCK
 

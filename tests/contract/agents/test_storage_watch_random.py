@@ -7,7 +7,7 @@ import random
 
 import pytest
 
-from kvmha.resources.agents.storage_watch import SCRIPT
+from kvmha.stack.resources.agents.storage_watch import SCRIPT
 from tests.support.real.watching_hosts import Hosts, released
 
 STORAGE = {"fs-x": ["x1", "x2"], "fs-y": ["y"], "lun-z": ["z"]}

@@ -6,10 +6,10 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core import files
-from kvmha.observing.facts import system_agents
-from kvmha.operations.vm_checks import system_node as checks
-from kvmha.resources import system as resources
-from kvmha.resources.agents.virtual_domain import SCRIPT
+from kvmha.observing.readers import agents
+from kvmha.operations.vm.checks import on_node as checks
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.agents.virtual_domain import SCRIPT
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 from tests.support.real.standin_vms import DISPATCH
@@ -47,12 +47,12 @@ def test_a_suspension_holds_for_one_vm_on_all_hosts_until_it_is_ended_or_over(si
 
 
 def test_the_support_report_has_attributes_and_markers_but_no_cib(site, tmp_path, monkeypatch):
-    monkeypatch.setattr(system_agents, "RUN", str(tmp_path))
+    monkeypatch.setattr(agents, "RUN", str(tmp_path))
     files.write(tmp_path / "vms/db1.migrating", "7\nno route\n8\n")
     files.write(tmp_path / "vms/db1.cib", "password")
     files.write(tmp_path / "host/lease-owners", b"db1".hex())  # could not be made anonymous
     site.run("attrd_updater -p -n kvmha-storage -U 1,no-sbd; attrd_updater -n kvmha-lost-x -U 1")
-    until(lambda: "  kvmha-lost-x: 1" in system_agents.report(site.here), "no attribute")
-    lines = system_agents.report(site.here)
+    until(lambda: "  kvmha-lost-x: 1" in agents.report(site.here), "no attribute")
+    lines = agents.report(site.here)
     assert {"  kvmha-storage: 1,no-sbd", "  vms/db1.migrating: 7 | no route | 8"} <= set(lines)
     assert "password" not in "".join(lines) and b"db1".hex() not in "".join(lines)

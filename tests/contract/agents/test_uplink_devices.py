@@ -11,8 +11,8 @@ import subprocess
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.host.system_uplinks import reported
-from kvmha.notifications.system_uplinks import conditions
+from kvmha.stack.host.uplinks import reported
+from kvmha.unattended.watcher.uplinks import conditions
 from tests.support.real.cluster_of_one import running
 from tests.support.real.uplink_hosts import A, Hosts
 

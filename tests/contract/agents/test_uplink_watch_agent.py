@@ -8,15 +8,15 @@ import shutil
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.host import system_uplinks
-from kvmha.notifications.system_uplinks import conditions
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.observing.facts.system import observe
 from kvmha.observing.problems.checks import status
-from kvmha.pillar import load
+from kvmha.observing.readers.on_node import observe
+from kvmha.stack.host import uplinks
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.unattended.watcher.uplinks import conditions
 from tests.support.observed import snapshot_from
 from tests.support.real.uplink_hosts import A, B, C, Hosts
 
@@ -135,8 +135,8 @@ def test_a_dc_in_standby_asks_for_the_reports(hosts):
 def test_the_status_has_the_problem(hosts, example, monkeypatch):
     hosts.link(0, A)
     hosts.wait(30)
-    reported = functools.partial(system_uplinks.reported, hosts.folder / A)
-    monkeypatch.setattr(system_uplinks, "reported", reported)
+    reported = functools.partial(uplinks.reported, hosts.folder / A)
+    monkeypatch.setattr(uplinks, "reported", reported)
     spec = load(example("lab"))
     answers = {A: to_dict(observe(NodeContext(Runner(), spec, A), frozenset({Aspect.NETWORK})))}
     assert "UPLINK_DOWN" in status(spec, snapshot_from(spec, answers, 0.0)).problem_codes

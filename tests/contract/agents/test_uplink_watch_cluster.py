@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document
-from kvmha.pacemaker.schema import Cib
-from kvmha.pillar import load
-from kvmha.resources import uplink_watch
+from kvmha.model.cib import Cib
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import uplink_watch
 from tests.support.real.cluster_of_three import VERSIONS, cib_with, started, until
 from tests.support.real.uplink_hosts import HOSTS, A, B, C
 

@@ -16,18 +16,18 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import format_agent
-from kvmha.pillar import load
-from kvmha.resources import vms
-from kvmha.resources.agents import virtual_domain
-from kvmha.resources.agents.system import install
-from kvmha.spec.cluster import xml_path
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vms import desired_monitor
-from kvmha.vms.domain.desired import Observed, desired_xml
-from kvmha.vms.libvirt.desired_shutdown import ORDER
-from kvmha.vms.schema_monitor import Monitor, SerialProbe
-from kvmha.vms.system_processes import guests
+from kvmha.model.cluster import xml_path
+from kvmha.model.vms.monitor import Monitor, SerialProbe
+from kvmha.stack.pacemaker import format_agent
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import vms
+from kvmha.stack.resources.agents import virtual_domain
+from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.vm_backup.take import format_libvirt
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
+from kvmha.stack.vms.libvirt.desired_shutdown import ORDER
+from kvmha.stack.vms.processes import guests
 from lab.guest import boot_sector
 from tests.support.real.libvirtd import QEMU_CONF, private
 from tests.support.real.standin_vms import DISPATCH

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from kvmha.resources.agents.storage_watch import SCRIPT
+from kvmha.stack.resources.agents.storage_watch import SCRIPT
 from tests.support.real import uplink_hosts
 from tests.support.real.uplink_hosts import A, B
 from tests.support.real.watching_hosts import Hosts

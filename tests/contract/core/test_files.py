@@ -14,7 +14,7 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import UnsafePath
 from kvmha.core.runner import Runner
-from kvmha.vms.libvirt import system_openssh as openssh
+from kvmha.stack.vms.libvirt import openssh
 
 NOBODY = 65534
 WRITE = "import sys; from kvmha.core import files; files.write(sys.argv[1], 'x', mode=0o640)"

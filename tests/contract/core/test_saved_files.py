@@ -12,15 +12,15 @@ from salt.utils.yamlloader import SaltYamlSafeLoader
 from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.corosync import format_conf
-from kvmha.corosync.system import export_conf
-from kvmha.operations.vm_import import format_ovf, format_vmx
-from kvmha.pillar import load, load_own
-from kvmha.pillar.document import files_beside
-from kvmha.pillar.system import findings
-from kvmha.resources import system as resources
-from kvmha.vms.domain import desired_xml
-from kvmha.vms.domain import format as domain
+from kvmha.operations.vm.importing import format_ovf, format_vmx
+from kvmha.stack.corosync import format_conf
+from kvmha.stack.corosync.corosync import export_conf
+from kvmha.stack.pillar import load, load_own
+from kvmha.stack.pillar.document import files_beside
+from kvmha.stack.pillar.system_files import findings
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.vms.domain import desired_xml
+from kvmha.stack.vms.domain import format as domain
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases"

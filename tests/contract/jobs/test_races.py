@@ -9,13 +9,12 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.config_backup import system as backup
-from kvmha.config_backup import system_restore as restore
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
-from kvmha.jobs import system_vm_power as vm_power
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.operations.vm_restart import system_node as vm_restart
+from kvmha.operations.cluster.config_backup import reading, restore
+from kvmha.operations.vm.restart import on_node as vm_restart
+from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.vms import vm_power
 from tests.support.real.cluster_of_three import PATIENCE, until
 from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 
@@ -83,7 +82,7 @@ def restore_ban(site, vm):
     ban = E.rsc_location(id="saved", rsc=f"vm-{vm}", node="ha-host1", score="-INFINITY")
     saved.find("constraints").append(ban)
     here, objects = (
-        backup.NodeConfig(site.here.cluster, "ha-host3", ""),
+        reading.NodeConfig(site.here.cluster, "ha-host3", ""),
         {"cib": xml_text.text_of(saved)},
     )
     return restore.apply(site.runner, here, objects, "saved", on_progress=site.here.tell)

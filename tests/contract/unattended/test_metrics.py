@@ -14,15 +14,15 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import platforms
-from kvmha.monitoring import desired as build
-from kvmha.monitoring import system as monitoring
-from kvmha.pillar import load
+from kvmha.stack.host import platforms
+from kvmha.stack.monitoring import desired
+from kvmha.stack.pillar import load
+from kvmha.unattended import metrics
 from tests.support.real import disks
 from tests.support.real.cluster_of_one import Inside, started
 from tests.unit.observing.views.test_metrics import read
 
-LIBRARY = Path(monitoring.__file__).parents[2]
+LIBRARY = Path(metrics.__file__).parents[2]
 DEVICE = (
     '<primitive id="fencing-null" class="stonith" type="null"><instance_attributes id="fn-i">'
     '<nvpair id="fn-1" name="hostlist" value="ha-host1 ha-host9"/>'
@@ -39,13 +39,13 @@ def node():
 @pytest.fixture
 def spec(example, changed, monkeypatch):
     """A cluster whose first node is there alone; its SBD disk is not there."""
-    monkeypatch.setattr(monitoring.usage, "of_host", lambda _: {})  # it has no libvirt
+    monkeypatch.setattr(metrics.usage, "of_host", lambda _: {})  # it has no libvirt
     return load(changed(example("lab"), {"monitoring": {"metrics": True}}))
 
 
 def figures(runner, spec):
-    config = build.MetricsSettings("ha-host1", {}, "", "", "external/sbd", sbd_config="/none")
-    text = monitoring.render(spec, monitoring.observe(runner, spec, config))
+    config = desired.MetricsSettings("ha-host1", {}, "", "", "external/sbd", sbd_config="/none")
+    text = metrics.render(spec, metrics.observe(runner, spec, config))
     return text, {
         " ".join([name, *(value for key, value in labels if key != "cluster")]): value
         for (name, labels), value in read(text).items()
@@ -128,14 +128,14 @@ def test_the_program_of_the_timer_writes_the_file(example, changed, tmp_path, ex
     folder, scraped = exporter
     ours = "/srv/kvmha.prom"  # the pillar takes no folder for temporary files
     document = changed(example("lab"), {"monitoring": {"metrics": True, "path": ours}})
-    here = build.Here(load(document), document, platforms.DEBIAN, "ha-host1")
-    for path, text in build.files(here).items():
+    here = desired.Here(load(document), document, platforms.DEBIAN, "ha-host1")
+    for path, text in desired.files(here).items():
         target = tmp_path / path.lstrip("/")
         target.parent.mkdir(parents=True, exist_ok=True)
         # Where it is written, not what the pillar said: one blank deep.
         target.write_text(text.replace(f'\n "path": "{ours}"', f'\n "path": "{folder}/kvmha.prom"'))
-    config = tmp_path / build.CONFIG.lstrip("/")
-    argv = [sys.executable, "-m", "kvmha.monitoring.system", str(config)]
+    config = tmp_path / desired.CONFIG.lstrip("/")
+    argv = [sys.executable, "-m", "kvmha.unattended.metrics", str(config)]
     env = {"PATH": os.environ["PATH"], "PYTHONPATH": str(LIBRARY)}
     done = subprocess.run(argv, env=env, cwd="/", capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
@@ -149,9 +149,9 @@ def test_the_program_of_the_timer_writes_the_file(example, changed, tmp_path, ex
 
 def test_systemd_understands_the_units(example, tmp_path):
     document = example("monitoring")
-    here = build.Here(load(document), document, platforms.DEBIAN, "ha-host1")
+    here = desired.Here(load(document), document, platforms.DEBIAN, "ha-host1")
     units = []
-    for path, text in build.files(here).items():
+    for path, text in desired.files(here).items():
         if path.startswith("/etc/systemd"):
             units.append(tmp_path / Path(path).name)
             units[-1].write_text(text)
@@ -159,5 +159,6 @@ def test_systemd_understands_the_units(example, tmp_path):
     lines = [line for line in done.output.splitlines() if "kvmha" in line]
     assert len(units) == 2 and lines == [], done.output
     assert (
-        json.loads(build.files(here)[build.CONFIG])["path"] == "/var/lib/node_exporter/kvmha.prom"
+        json.loads(desired.files(here)[desired.CONFIG])["path"]
+        == "/var/lib/node_exporter/kvmha.prom"
     )

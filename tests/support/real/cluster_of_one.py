@@ -14,9 +14,15 @@ from pathlib import Path
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.resources.agents import filesystem, retry, storage_watch, uplink_watch, virtual_domain
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import EMPTY
+from kvmha.stack.resources.agents import (
+    filesystem,
+    retry,
+    storage_watch,
+    uplink_watch,
+    virtual_domain,
+)
 
 CONF = """\
 totem {

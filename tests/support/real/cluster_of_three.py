@@ -19,16 +19,16 @@ import pytest
 from kvmha.core import files, xml_text
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.schema import Cib
-from kvmha.pillar import load_part
-from kvmha.resources import desired
-from kvmha.resources import vms as vm_resources
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cib import Cib
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import vms as vm_resources
+from kvmha.stack.resources.transition import simulation
 from lab import chroot
 from tests.support.real import cluster_of_one
 from tests.support.real.cluster_of_one import Inside

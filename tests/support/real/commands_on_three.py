@@ -7,16 +7,16 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.operations.vm_move import system_node as vm_move
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import history
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired, retries
-from kvmha.resources import system as resources
+from kvmha.operations.vm.move import on_node as vm_move
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired, retries
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_standby as standby
 from tests.support.real.cluster_of_three import VERSIONS, started, until
 
 VMS = ("db1", "ap1")

@@ -11,15 +11,15 @@ from typing import Any
 
 import yaml
 
-from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.operations.vm_import import desired, system_node
-from kvmha.operations.vm_import.desired import Request, Survey
-from kvmha.pillar import load
-from kvmha.schema.written import yaml_line
-from kvmha.vms.domain import system as domains
+from kvmha.model.schema.written import yaml_line
+from kvmha.operations.vm.importing import desired, on_node
+from kvmha.operations.vm.importing.desired import Request, Survey
+from kvmha.stack import node_calls
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import system_definition as domains
 from tests.conftest import ROOT
 from tests.support.real import disks
 
@@ -97,7 +97,7 @@ class Importer:
         return node_calls.result(function, answer)
 
     def survey(self, path: Path, **more: Any) -> Survey:
-        return self.ask(system_node.survey, Request(str(path), filesystem="vmstore", **more))
+        return self.ask(on_node.survey, Request(str(path), filesystem="vmstore", **more))
 
     def run(self, path: Path, **more: Any) -> dict[str, Any]:
         """Import ``path``; return the entry as the pillar reads it after it was printed."""
@@ -105,7 +105,7 @@ class Importer:
             self.survey(path, **more),
             Request(str(path), filesystem="vmstore", **more),
         )
-        done = self.ask(system_node.convert, replace(request, name=survey.name), survey.stamp)
+        done = self.ask(on_node.convert, replace(request, name=survey.name), survey.stamp)
         places = [{"bridge": "br0"} for _ in survey.machine.cards]
         return yaml.safe_load(yaml_line(desired.entry(done, "vmstore", places, done.imported)))
 

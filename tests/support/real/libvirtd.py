@@ -10,7 +10,7 @@ from pathlib import Path
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
+from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
 
 # In a mount namespace of its own; $2 is what else to do there, such as making a bridge.
 _PRIVATE = """

@@ -8,17 +8,17 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.vm_backup.format_records import Manifest, SavedDisk
-from kvmha.vm_backup.restore import system_node
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vm_backup.store import system as store
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import system as domain_system
+from kvmha.operations.vm.restore import on_node
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup.format_records import Manifest, SavedDisk
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import system_definition as domain_system
 from tests.support.real.disks import run
 
 MINION = domain_system.Minion("ha-host1", str, str, print, lambda _task: print)
@@ -46,13 +46,13 @@ class Site:
         return domain_system.apply(here.runner, MINION, here.cluster, here.vm(vm), None, live=False)
 
     def preview(self, vm: str, **options: Any) -> Plan:
-        return system_node.preview(self.here, Request(vm, **options)).plan
+        return on_node.preview(self.here, Request(vm, **options)).plan
 
     def restore(self, vm: str, **options: Any) -> dict[str, Any]:
         """Restore as the preview says; return the entry for the pillar."""
         request = Request(vm, **options)
-        seen = system_node.preview(self.here, request)
-        system_node.restore(self.here, request, seen.plan.digest)
+        seen = on_node.preview(self.here, request)
+        on_node.restore(self.here, request, seen.plan.digest)
         return dict(seen.entry)
 
     def disks(self, vm: str) -> dict[str, tuple[str, str]]:

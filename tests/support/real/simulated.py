@@ -12,11 +12,11 @@ from typing import Any
 
 from lxml import etree
 
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.resources import desired as build
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.resources import desired as resources_desired
 
 _QUORATE = '<cib have-quorum="1" dc-uuid="1" '
 _MOST = 8
@@ -26,7 +26,7 @@ class Simulated:
     """A cluster in which nothing runs yet; ``folder`` takes files."""
 
     def __init__(self, spec: ClusterSpec, folder: Path, up: list[str] | None = None) -> None:
-        desired = build.build(spec, "external/sbd")
+        desired = resources_desired.build(spec, "external/sbd")
         text, _, _ = cib_merge.edit(cib.EMPTY.replace("<cib ", _QUORATE), desired)
         root = etree.fromstring(text.encode())
         nodes, status = root.find("configuration/nodes"), root.find("status")
@@ -79,7 +79,7 @@ class Simulated:
 
     def _transition(self, *injections: str) -> list[str]:
         """Have one transition made. It ends with 1 where a database can run nowhere: see
-        ``kvmha.resources.transition.system_simulation``."""
+        ``kvmha.stack.resources.transition.simulation``."""
         output = self.folder / "after.xml"
         argv = ["crm_simulate", "--xml-pipe", f"--save-output={output}"]
         failing = [injection for injection in injections if injection.startswith("--op-fail")]

@@ -17,24 +17,23 @@ from typing import Any
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system as host
-from kvmha.jobs import system_vm_power as power
-from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.pacemaker.cib.merge import edit
-from kvmha.pillar import load
-from kvmha.resources import desired as pacemaker
-from kvmha.storage import system_answers
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import overlays
-from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots import system_guest
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker.cib.document import EMPTY
+from kvmha.stack.pacemaker.cib.merge import edit
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.libvirt import desired as libvirt_desired
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.snapshots import catalogues, guest
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.contract.stack.vms.leases.test_virtlockd import with_leases
 from tests.support.real.libvirtd import QEMU_CONF
@@ -47,7 +46,7 @@ class Site:
         self.home, self.fast = folder / "vmstore/web1", folder / "fast/web1"
         self.xml = self.home / "web1.xml"
         self.blocks = Blocks(Runner(), uri)
-        self.guest = system_guest.Guest(Runner(), uri, "web1")
+        self.guest = guest.Guest(Runner(), uri, "web1")
         self.home.mkdir(parents=True)
         self.fast.parent.mkdir()
         self.xml.write_text(domain.desired_xml(self.spec, self.spec.vms[0], domain.Observed()))
@@ -57,7 +56,7 @@ class Site:
 
     def _cib(self, stopped: bool) -> str:
         spec = load(self.pillar | {"vms": [self.vm | {"stopped": stopped}], "validate": {}})
-        return edit(EMPTY, pacemaker.build(spec, "external/sbd"))[0]
+        return edit(EMPTY, desired.build(spec, "external/sbd"))[0]
 
     @property
     def spec(self):
@@ -114,17 +113,17 @@ def opened(pillar: dict[str, Any], folder: Path) -> Iterator[Site]:
     pillar["storage"]["filesystems"][0]["mount"] = f"{folder}/vmstore"
     pillar["storage"]["filesystems"].append(fast)
     pillar["libvirt"] = {"locking": "virtlockd"}
-    spec, bare = load(copy.deepcopy(pillar)), libvirt_host.Observed()
-    (folder / "qemu-lockd.conf").write_text(libvirt_host.desired_lockd_conf(spec, bare))
+    spec, bare = load(copy.deepcopy(pillar)), libvirt_desired.Observed()
+    (folder / "qemu-lockd.conf").write_text(libvirt_desired.desired_lockd_conf(spec, bare))
     (folder / "vmstore").mkdir()
-    conf = QEMU_CONF + libvirt_host.desired_qemu_conf(spec, bare)
+    conf = QEMU_CONF + libvirt_desired.desired_qemu_conf(spec, bare)
     with pytest.MonkeyPatch.context() as patch, with_leases(folder, conf) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
-        patch.setattr(system_answers, "before_reading", lambda *_: None)
-        patch.setattr(system_guest, "LOCKD_CONF", folder / "qemu-lockd.conf")
-        patch.setattr(system_guest, "QEMU_CONF", folder / "qemu.conf")
+        patch.setattr(answers, "before_reading", lambda *_: None)
+        patch.setattr(guest, "LOCKD_CONF", folder / "qemu-lockd.conf")
+        patch.setattr(guest, "QEMU_CONF", folder / "qemu.conf")
         site = Site(pillar, folder, uri)
-        patch.setattr(power, "start", site.start)
-        patch.setattr(power, "stop", site.stop)
-        patch.setattr(power, "plan_stop", lambda *_, **__: Plan())
+        patch.setattr(vm_power, "start", site.start)
+        patch.setattr(vm_power, "stop", site.stop)
+        patch.setattr(vm_power, "plan_stop", lambda *_, **__: Plan())
         yield site

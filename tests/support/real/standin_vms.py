@@ -9,7 +9,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.wait import eventually
-from kvmha.resources.agents import virtual_domain
+from kvmha.stack.resources.agents import virtual_domain
 
 STOCK = Path(__file__).with_name("standin_virtual_domain.sh")
 # "hand_over" is the end of migrate_to, when the VM is on its target already.

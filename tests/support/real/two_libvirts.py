@@ -22,8 +22,8 @@ import pytest
 import salt.loader
 
 from kvmha.core.wait import eventually
-from kvmha.salt_adapter import signed_client
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter import signed_client
+from kvmha.jobs.salt_adapter.master import Master
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, ROOT, options
 from tests.support.real import cluster_of_one, disks, libvirtd

@@ -6,9 +6,9 @@ asked. test_uplink_watch_cluster.py uses the real programs.
 
 from __future__ import annotations
 
-from kvmha.agents.state import HAS_UPLINK, NO_UPLINK
 from kvmha.core.runner import Runner
-from kvmha.resources.agents.uplink_watch import SCRIPT
+from kvmha.stack.agents.state import HAS_UPLINK, NO_UPLINK
+from kvmha.stack.resources.agents.uplink_watch import SCRIPT
 
 STANDINS = r"""
 timeout() { [[ $1 != --* ]] || shift; "${@:2}"; }

@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 from kvmha.core.wait import eventually
-from kvmha.resources.agents import storage_watch, virtual_domain
+from kvmha.stack.resources.agents import storage_watch, virtual_domain
 from tests.conftest import ROOT
 
 RELEASE = "1e032b12"  # its hosts ask for fencing without counting who is left

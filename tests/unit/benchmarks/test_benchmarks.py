@@ -7,16 +7,16 @@ import pytest
 from benchmarks import bootstrap, lab, large, report, workload
 from benchmarks.cib import LIBRARY, PHASES, Measured, Options
 from benchmarks.figures import Cell, Target, exponent, extrapolated, ratio, table
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
 from tests.support import round_trip
 
 
 def laid_out(load):
     part = load_part(load.pillar())
-    return cib_merge.edit(cib.EMPTY, build.of_words(part.cib))[0]
+    return cib_merge.edit(cib.EMPTY, desired.of_words(part.cib))[0]
 
 
 @pytest.mark.parametrize("power", [0.5, 1, 2])

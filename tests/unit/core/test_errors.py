@@ -6,7 +6,7 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.errors import CommandFailed, InvalidInput, KvmhaError, Problem
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.modules import user_errors
 
 
 def test_a_problem_says_place_message_hint_and_code():

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 
 UPDATE = Change(Action.UPDATE, "corosync.conf:totem.token", "1000", "5000", Disruption.RELOAD)
 STOP = Change(Action.UPDATE, "corosync.conf:totem.cluster_name", "a", "b", Disruption.CLUSTER_STOP)

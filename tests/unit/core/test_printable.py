@@ -8,10 +8,10 @@ import pytest
 
 from kvmha.core import printable
 from kvmha.core.serialize import to_dict
-from kvmha.deployment import report
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.deployment import report
+from kvmha.stack.pillar import load
 from tests.fleet.minions import finished_job
 from tests.support.check_all import check_all
 from tests.support.observed import snapshot_from

@@ -9,9 +9,9 @@ import pytest
 from kvmha.core import files, read_only
 from kvmha.core.errors import Refused
 from kvmha.core.in_parallel import at_once
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.notifications import system_outbox as outbox
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.stack.notifications import outbox
 
 STATUS = read_only.Call("status")
 

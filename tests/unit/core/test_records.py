@@ -17,9 +17,6 @@ from typing import Any
 
 import pytest
 
-from kvmha.cli.system_completion import Names
-from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store
 from kvmha.core import files, records
 from kvmha.core.consent import NO_NOTE, Note
 from kvmha.core.errors import KvmhaError
@@ -27,47 +24,47 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.values import MIB
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.drills import system_records as drill_records
-from kvmha.drills.faults import system as faults
-from kvmha.drills.faults.healing import Piece
-from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
-from kvmha.host import system as host
-from kvmha.host import system_timer as timer
-from kvmha.host.desired_timer import Settings
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs.system_job import Job
-from kvmha.monitoring.desired import MetricsSettings
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.system_state import STATE, read_state
-from kvmha.notifications.system_watcher import Memory
+from kvmha.jobs import excuses, fencing_ledger
+from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.views import system_drift as drift
-from kvmha.observing.views import system_fencing_history as ledger
-from kvmha.operations.cluster_wide import system_master as cluster_wide
-from kvmha.operations.node_removal.system_master import retired_ids
-from kvmha.operations.shutdown.system_master import ABSENT, Absent
-from kvmha.operations.vm_clone import system_node as clones
-from kvmha.operations.vm_deletion import system_master as deletion
-from kvmha.operations.vm_import import system_node as imports
-from kvmha.pillar.loader import load
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.storage import system_marks as marks
-from kvmha.vm_backup.restore.system_survey import read_record
-from kvmha.vm_backup.store import system as vm_backups
-from kvmha.vm_backup.take import system_changes
-from kvmha.vms import system_disks as disks
-from kvmha.vms import system_folder, system_names
-from kvmha.vms import system_move as moves
-from kvmha.vms.adopt.system_copy import Transfer
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import merge, system_offers
-from kvmha.vms.format_image import Image
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.usage import system as usage
+from kvmha.operations.cli.completion import Names
+from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
+from kvmha.operations.cluster.config_backup.store import Store
+from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
+from kvmha.operations.cluster.status import drift
+from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.drills.faults import faults
+from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
+from kvmha.operations.drills.faults.healing import Piece
+from kvmha.operations.host.removal.on_master import retired_ids
+from kvmha.operations.vm.adoption.transfer import Transfer
+from kvmha.operations.vm.clone import on_node as clones
+from kvmha.operations.vm.deletion import on_master as deletion
+from kvmha.operations.vm.importing import on_node as importing
+from kvmha.operations.vm.restore.survey import read_record
+from kvmha.stack.disks import blockdev
+from kvmha.stack.host import host, timer
+from kvmha.stack.host.desired_timer import Settings
+from kvmha.stack.monitoring.desired import MetricsSettings
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.state_file import STATE, read_state
+from kvmha.stack.pillar.loader import load
+from kvmha.stack.storage import marks
+from kvmha.stack.vm_backup.store import store as vm_backups
+from kvmha.stack.vm_backup.take import changes
+from kvmha.stack.vms import folders, moves, vm_disks
+from kvmha.stack.vms import names as vms_names
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import merge, system_offers
+from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.usage import usage
+from kvmha.unattended.watcher.watcher import Memory
 from tests.conftest import ROOT
 
 STORED = ROOT / "tests/cases/stored"
@@ -139,7 +136,7 @@ FORMATS = {
         "backups/TIME.json", f"backups/{BACKUP}.json", lambda s: backups(s)._read(BACKUP)
     ),
     "ledger.json": Format(
-        "ledger/CLUSTER.json", "alpha.json", lambda s: ledger.read(s.root / "alpha.json")
+        "ledger/CLUSTER.json", "alpha.json", lambda s: fencing_ledger.read(s.root / "alpha.json")
     ),
     "drill.json": Format(
         "drills/ID.json", "drills/one.json", lambda s: drill_records.read(s.root / "drills")
@@ -182,20 +179,20 @@ FORMATS = {
         ".tasks/web1@merge.json",
         lambda s: tasks.latest(str(s.folder), "merge"),
     ),
-    "disks.json": of_vm("disks.json", lambda s: disks._read_record(s.spec, s.vm)),
+    "disks.json": of_vm("disks.json", lambda s: vm_disks._read_record(s.spec, s.vm)),
     ".moving.json": of_vm(".moving.json", lambda s: moves.begun(s.spec, s.vm)),
-    ".relocation.json": of_vm(".relocation.json", lambda s: system_folder.begun(str(s.folder))),
+    ".relocation.json": of_vm(".relocation.json", lambda s: folders.begun(str(s.folder))),
     ".adopting.json": of_vm(".adopting.json", lambda s: Transfer(Runner(), str(s.folder)).begun()),
-    ".rename.json": of_vm(".rename.json", lambda s: system_names.read(s.folder)),
+    ".rename.json": of_vm(".rename.json", lambda s: vms_names.read(s.folder)),
     ".snapshots.json": of_vm(".snapshots.json", lambda s: catalogues.read(s.spec, s.vm)),
     ".backups.json": of_vm(".backups.json", lambda s: vm_backups.history(s.spec, s.vm)),
-    ".changes.json": of_vm(".changes.json", lambda s: system_changes.read(s.folder)),
+    ".changes.json": of_vm(".changes.json", lambda s: changes.read(s.folder)),
     ".restore.json": of_vm(".restore.json", lambda s: read_record(s.folder)),
     ".clone.json": of_vm(".clone.json", lambda s: clones.read_record(s.folder)),
     "usage.json": Format(
         "/run/kvmha/usage.json", "usage.json", lambda s: usage.read_record(s.root / "usage.json")
     ),
-    "import.json": of_vm("import.json", lambda s: imports._read(s.folder)),
+    "import.json": of_vm("import.json", lambda s: importing._read(s.folder)),
     "manifest.json": Format(
         "manifest.json",
         f"{VM_BACKUP}/manifest.json",
@@ -386,11 +383,15 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
         "core/records.py",
         "_pillar/kvmha_pillar.py",  # runs without the library
         *(
-            "config_backup/objects.py",
-            "config_backup/system_seal.py",
-            "observing/views/system_deleted.py",
+            "operations/cluster/config_backup/objects.py",
+            "jobs/seal.py",
+            "operations/cluster/status/deleted.py",
         ),
-        *("disks/system_blockdev.py", "first_pillar/system.py", "storage/lvm/format_report.py"),
-        *("migration/system_running.py", "storage/growth/format.py", "vms/system_images.py"),
-        *("vms/adopt/system_copy.py", "vms/guard/system.py"),
+        *(
+            "stack/disks/blockdev.py",
+            "operations/cluster/first_pillar/on_node.py",
+            "stack/storage/lvm/format_report.py",
+        ),
+        *("stack/migration/running.py", "stack/storage/growth/format.py", "stack/vms/images.py"),
+        *("operations/vm/adoption/transfer.py", "stack/vms/guard/guard.py"),
     }

@@ -18,16 +18,16 @@ from kvmha.core.secrets import (
     without_secrets,
     without_values,
 )
-from kvmha.pacemaker import format_agent as agent_metadata
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge
-from kvmha.pillar import inline_secrets, load
-from kvmha.pillar.document import secrets_of, with_passwords
-from kvmha.resources import desired as pacemaker
-from kvmha.schema.fields import Meta, class_of, fields_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import desired as iscsi
-from kvmha.vms.domain import format as domain
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.fields import Meta, class_of, fields_of
+from kvmha.stack.pacemaker import format_agent
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pillar import inline_secrets, load
+from kvmha.stack.pillar.document import secrets_of, with_passwords
+from kvmha.stack.resources import desired
+from kvmha.stack.storage.iscsi import desired as iscsi
+from kvmha.stack.vms.domain import format as domain
 from tests.support.check_all import check_all
 
 URL = "https://u:hunter2@images.example.com/a.qcow2"
@@ -91,12 +91,12 @@ def test_what_sets_a_password_within_a_value(value, is_secret):
 
 
 def test_two_resources_with_one_secret_are_named_without_it():
-    metadata = agent_metadata.parse(
+    metadata = format_agent.parse(
         "<resource-agent name='a'><parameters><parameter name='path' unique='1'>"
         "<content type='string'/></parameter></parameters></resource-agent>"
     )
     uses = [(place, {"path": "hunter2"}) for place in ("one", "two")]
-    (problem,) = agent_metadata.unique_problems(metadata, uses)
+    (problem,) = format_agent.unique_problems(metadata, uses)
     assert problem.message == "has the same path as one"
 
 
@@ -140,12 +140,12 @@ def test_pacemaker_and_iscsi_take_the_name_of_a_secret_in_the_place_of_its_value
     }
     spec = load(changed(example("lab"), changes))
     secrets = secrets_of({"kvmha_secrets": {"bmc": "hunter2"}})
-    tree = pacemaker.build(spec, "external/sbd", secrets=secrets).tree
+    tree = desired.build(spec, "external/sbd", secrets=secrets).tree
     assert len(tree.xpath("//nvpair[@value='hunter2']")) == 4
     record = iscsi.record(spec.storage.iscsi.targets[0], secrets)
     assert record["node.session.auth.password"] == "hunter2"
     with pytest.raises(InvalidInput, match="neither in this minion's pillar") as caught:
-        merge.edit(cib.EMPTY, pacemaker.build(spec, "external/sbd"))
+        merge.edit(cib.EMPTY, desired.build(spec, "external/sbd"))
     assert len(caught.value.problems) == 4
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 
 from kvmha.core import serialize
-from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.drills.record import Breach, Record, StepRecord
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import Sample
+from kvmha.operations.drills.record import Breach, Record, StepRecord
+from kvmha.stack.corosync.quorum import Outcome, Partition
 from tests.support.observed import observed
 
 SEEN = observed(

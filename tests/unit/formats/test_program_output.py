@@ -13,12 +13,12 @@ import pytest
 import yaml
 
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import format_cmap, format_tools
-from kvmha.fencing import format_stonith_admin
-from kvmha.pacemaker import format_crm_mon, format_crm_verify
-from kvmha.storage.lvm import format_report
-from kvmha.storage.ocfs2 import format as ocfs2
-from kvmha.vms.libvirt import format_virsh
+from kvmha.stack.corosync import format_cmap, format_tools
+from kvmha.stack.fencing import format_stonith_admin
+from kvmha.stack.pacemaker import format_crm_mon, format_crm_verify
+from kvmha.stack.storage.lvm import format_report
+from kvmha.stack.storage.ocfs2 import format as ocfs2
+from kvmha.stack.vms.libvirt import format_virsh
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases/program_output"

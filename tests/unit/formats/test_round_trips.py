@@ -8,10 +8,10 @@ from hypothesis import strategies as st
 from kvmha.core import marked_block, values
 from kvmha.core.address import Address
 from kvmha.core.settings_file import split_lines, text_of
-from kvmha.host import format_fstab, format_sysconfig
-from kvmha.storage.lvm import format_conf as lvm_conf
-from kvmha.storage.lvm import format_filter
-from kvmha.vms.libvirt import format_conf as qemu_conf
+from kvmha.stack.host import format_fstab, format_sysconfig
+from kvmha.stack.storage.lvm import format_conf as lvm_conf
+from kvmha.stack.storage.lvm import format_filter
+from kvmha.stack.vms.libvirt import format_conf
 
 LINE = st.text("ab \t#=$`\\\"'{}[]\x0b\x0c\x85\xa0\u2028é", max_size=8)
 NAME = st.text("ab1-_.", min_size=1, max_size=6)
@@ -37,8 +37,8 @@ def test_sysconfig_holds_any_value(settings):
 
 
 def test_a_new_setting_of_qemu_does_not_land_within_a_list():
-    text = qemu_conf.edit('acl = [\n#user = "root"\n"a" ]\n', {"user": "qemu"})
-    assert qemu_conf.parse(text) == {"acl": ("a",), "user": "qemu"}
+    text = format_conf.edit('acl = [\n#user = "root"\n"a" ]\n', {"user": "qemu"})
+    assert format_conf.parse(text) == {"acl": ("a",), "user": "qemu"}
 
 
 @given(st.text('ab1-_.+*?()$|^\\":', min_size=1, max_size=8))

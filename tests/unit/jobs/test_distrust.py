@@ -9,13 +9,13 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import desired
-from kvmha.corosync.diff import diff
-from kvmha.jobs.system_checks import plan_votes
-from kvmha.operations.patch import system_master as patch
-from kvmha.operations.shutdown import system_master as shutdown
-from kvmha.operations.vm_restart import system_master as vm_restart
-from kvmha.pillar import load
+from kvmha.jobs.checks import plan_votes
+from kvmha.operations.cluster.shutdown import on_master as shutdown
+from kvmha.operations.host.patch import on_master as patch
+from kvmha.operations.vm.restart import on_master as vm_restart
+from kvmha.stack.corosync import desired
+from kvmha.stack.corosync.diff import diff
+from kvmha.stack.pillar import load
 from tests.support.observed import observed
 
 FOURTH = {"name": "ha-host4", "id": 4, "links": ["192.168.56.104"]}

@@ -8,8 +8,8 @@ import signal
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.jobs import system_lock as lock
-from kvmha.pillar import load
+from kvmha.jobs import lock
+from kvmha.stack.pillar import load
 
 
 def test_a_second_job_is_refused_until_the_first_is_killed(make_master, spec, example, changed):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.wait import eventually, pause
 from kvmha.jobs import progress
-from kvmha.salt_adapter.waiting import Awaited
+from kvmha.jobs.salt_adapter.waiting import Awaited
 
 
 def test_silence_is_broken_unless_the_user_asked_for_the_wait(monkeypatch):

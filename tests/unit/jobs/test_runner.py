@@ -9,25 +9,26 @@ from types import SimpleNamespace
 
 import pytest
 
-from kvmha.config_backup import system_master as backups
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.deployment.stages import steps
-from kvmha.deployment.survey import answer_of
-from kvmha.jobs import system_lock, system_preflight
-from kvmha.jobs.system_states import run_states
-from kvmha.operations.maintenance import system_master as maintenance
-from kvmha.operations.node_removal import system_master as removal
-from kvmha.operations.node_removal.system_node import Departure
-from kvmha.operations.patch import system_master as patch
-from kvmha.operations.shutdown import system_master as shutdown
-from kvmha.operations.vm_deletion import system_master as deletion
-from kvmha.operations.vm_restart import system_master as vm_restart
-from kvmha.pacemaker.cib.marks import REASONS
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_world import SaltWorld
+from kvmha.jobs import lock
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.world import SaltWorld
+from kvmha.operations.cluster.config_backup import on_master as backups
+from kvmha.operations.cluster.shutdown import on_master as shutdown
+from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment.survey import answer_of
+from kvmha.operations.deployment.system_states import run_states
+from kvmha.operations.host.maintenance import on_master as maintenance
+from kvmha.operations.host.patch import on_master as patch
+from kvmha.operations.host.removal import on_master as removal
+from kvmha.operations.host.removal.on_node import Departure
+from kvmha.operations.vm.deletion import on_master as deletion
+from kvmha.operations.vm.restart import on_master as vm_restart
+from kvmha.stack.pacemaker.cib.marks import REASONS
+from kvmha.stack.pillar import load
+from kvmha.stack.stages.stages import steps
 from tests.support.seen import NAMES
 from tests.support.standin_minions import StandinMinions
 
@@ -141,7 +142,7 @@ def master(nodes, make_master, example, monkeypatch):
         return made
 
     yield make
-    system_lock.release()
+    lock.release()
 
 
 def fencing(status, target=HOST):
@@ -277,7 +278,7 @@ def test_a_stopped_cluster_starts_without_delay(master, nodes):
 
 def observe(master, **more):
     pillar, cluster = master.cluster(None)
-    return system_preflight.observe(master, cluster, pillar, **more).answers
+    return system_survey.observe(master, cluster, pillar, **more).answers
 
 
 @pytest.mark.parametrize("was_node", [False, True])

@@ -14,11 +14,11 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load, validate  # noqa: F401 - registers the rules
-from kvmha.schema import fields, kinds, written
-from kvmha.schema.fields import field
-from kvmha.spec import json_schema as schema
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import json_schema
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema import fields, kinds, written
+from kvmha.model.schema.fields import field
+from kvmha.stack.pillar import load, validate  # noqa: F401 - registers the rules
 from tests.support.check_all import check_all
 from tests.support.junk import spoil
 from tests.unit.stack.pillar.test_loader import SHAPES
@@ -28,7 +28,7 @@ EXAMPLES = ("minimal", "two_node", "three_node", "lab")
 
 @functools.cache
 def validator(cls=ClusterSpec):
-    return jsonschema.Draft202012Validator(json.loads(schema.schema_text(cls)))
+    return jsonschema.Draft202012Validator(json.loads(json_schema.schema_text(cls)))
 
 
 def mistakes(data):
@@ -36,10 +36,10 @@ def mistakes(data):
 
 
 def test_the_schema_itself_is_valid():
-    jsonschema.Draft202012Validator.check_schema(schema.json_schema())
+    jsonschema.Draft202012Validator.check_schema(json_schema.json_schema())
 
 
-@check_all("table", [schema._SHAPES, written.KINDS])
+@check_all("table", [json_schema._SHAPES, written.KINDS])
 def test_every_kind_is_known(table):
     assert set(table) >= {*kinds._READERS, "object"}
 
@@ -77,7 +77,7 @@ def test_spellings_that_load_validate(place, value, example, changed):
     data = changed(example("minimal"), {place: ""}) if value is None else example("minimal")
     data = data | {place: None} if value is None else changed(data, {place: value})
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kvmha.spec.rules.RULES", {})
+        patch.setattr("kvmha.model.rules.RULES", {})
         load(data)
     assert mistakes(data) == []
 
@@ -130,9 +130,9 @@ def test_what_loads_validates(draw, example):
     if blank or isinstance(junk, list) or (isinstance(junk, str) and junk != junk.strip()):
         return  # blanks in and around: the schema says that it is stricter there
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kvmha.spec.rules.RULES", {})
+        patch.setattr("kvmha.model.rules.RULES", {})
         # ... and where a form leaves blank objects in a list.
-        patch.setattr(importlib.import_module("kvmha.spec.reader"), "_is_blank", lambda *_: False)
+        patch.setattr(importlib.import_module("kvmha.model.reader"), "_is_blank", lambda *_: False)
         try:
             load(data)
         except InvalidInput:
@@ -156,13 +156,13 @@ def test_an_absent_vm_needs_only_its_name(example, changed):
 
 
 def test_defaults_are_in_the_units_of_the_pillar():
-    token = schema.json_schema()["$defs"]["Corosync"]["properties"]["token"]
+    token = json_schema.json_schema()["$defs"]["Corosync"]["properties"]["token"]
     assert token["default"] == "5s"
     assert token["examples"] == ["5s"]
 
 
 def test_every_default_and_example_validates():
-    root = schema.json_schema()
+    root = json_schema.json_schema()
     checked = 0
     for name, definition in root["$defs"].items():
         for key, key_schema in definition.get("properties", {}).items():

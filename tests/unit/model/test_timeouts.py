@@ -7,13 +7,13 @@ import dataclasses
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kvmha.corosync.schema_quorum import Device, Quorum
-from kvmha.corosync.schema_totem import Totem
-from kvmha.fencing.schema import Fencing, FencingDevice, Sbd
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.spec.cluster import Cluster, ClusterSpec, Corosync, Node
-from kvmha.spec.timeouts import cluster_notes, derive, node_notes
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cluster import Cluster, ClusterSpec, Corosync, Node
+from kvmha.model.corosync.quorum import Device, Quorum
+from kvmha.model.corosync.totem import Totem
+from kvmha.model.fencing import Fencing, FencingDevice, Sbd
+from kvmha.model.timeouts import cluster_notes, derive, node_notes
 from tests.support.check_all import check_all
 
 

@@ -9,7 +9,7 @@ import salt.config
 import salt.fileserver
 import yaml
 
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.support.installation import block, copy_source, install_clone
 

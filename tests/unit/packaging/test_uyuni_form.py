@@ -10,11 +10,11 @@ import pytest
 import yaml
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load
-from kvmha.schema import kinds
-from kvmha.schema.fields import class_of, fields_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema_disks import Seed
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema import kinds
+from kvmha.model.schema.fields import class_of, fields_of
+from kvmha.model.vms.disks import Seed
+from kvmha.stack.pillar import load
 from scripts import uyuni_form
 from scripts.uyuni_language import form_problems
 from tests.conftest import ROOT

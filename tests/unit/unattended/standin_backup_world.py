@@ -13,12 +13,13 @@ from dataclasses import dataclass
 from datetime import datetime
 from types import SimpleNamespace
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
-from kvmha.vm_backup import schedule, system_due, system_slots, system_timer
-from kvmha.vm_backup.desired import TICK_SECONDS
-from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup import schedule, slots
+from kvmha.stack.vm_backup.desired import TICK_SECONDS
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
+from kvmha.unattended import backup_schedule, backups_due
 
 HOUR, DAY = 3600, 86_400
 START = datetime(2027, 1, 8, 20).timestamp()  # a Friday evening
@@ -50,7 +51,7 @@ class StandInWorld:
         self.ticks = {node: START + 130 * index for index, node in enumerate(nodes)}
         self.dispatchers = {}
         clock = SimpleNamespace(time=lambda: self.now, monotonic=lambda: self.now)
-        for module in (system_due, system_slots, system_timer):
+        for module in (backups_due, slots, backup_schedule):
             monkeypatch.setattr(module, "time", clock)
         store = SimpleNamespace(
             history=lambda _, vm: self.histories[vm.name],
@@ -58,11 +59,11 @@ class StandInWorld:
         )
         for module, name, standin in (
             (os, "fsync", lambda _: None),
-            (system_due, "store", store),
-            (system_due, "_own_vms", lambda here: spec.vms[nodes.index(here.node) :: 3]),
-            *((system_due, name, lambda *_: None) for name in ("clean_up", "latest", "holder")),
-            (system_timer, "probe", lambda *_: self.nas_error),
-            (system_timer, "start", self._start),
+            (backups_due, "store", store),
+            (backups_due, "_own_vms", lambda here: spec.vms[nodes.index(here.node) :: 3]),
+            *((backups_due, name, lambda *_: None) for name in ("clean_up", "latest", "holder")),
+            (backup_schedule, "probe", lambda *_: self.nas_error),
+            (backup_schedule, "start", self._start),
             (schedule, "policy", _remembered(schedule.policy)),
             (schedule, "_cycle", _remembered(schedule._cycle)),
         ):
@@ -78,12 +79,12 @@ class StandInWorld:
             waits = [min(self.ticks.values()) - self.now]
             waits += [it.left * len(self.active) / LINK for it in self.active]
             is_changing = len(self.copies) > count or (self.dispatchers and not self.active)
-            self._pass(max(0 if is_changing else min(waits), system_timer.POLL_SECONDS))
+            self._pass(max(0 if is_changing else min(waits), backup_schedule.POLL_SECONDS))
 
     def _step(self, node):
         if self.now >= self.ticks[node]:
             self.ticks[node] += TICK_SECONDS
-            dispatcher = system_timer.Dispatcher(lambda: NodeContext(Runner(), self.spec, node))
+            dispatcher = backup_schedule.Dispatcher(lambda: NodeContext(Runner(), self.spec, node))
             self.dispatchers.setdefault(node, dispatcher)
         if node in self.dispatchers and not self.dispatchers[node].step():
             del self.dispatchers[node]

@@ -6,9 +6,9 @@ from itertools import pairwise
 
 import pytest
 
-from kvmha.pillar import load
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.format_records import BACKUP, PROOF
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF
 from tests.unit.unattended.standin_backup_world import DAY, HOUR, START, StandInWorld
 
 # In GB: 60 VMs with 10 TB.

@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, secrets, serialize
-from kvmha.history import caller
-from kvmha.history.entry import COMMAND, FAILED
-from kvmha.history.system_recording import harmless, local_user, on_host
-from kvmha.history.system_store import Store
-from kvmha.pillar.document import secrets_of
-from kvmha.salt_adapter.system_commands import Rider
+from kvmha.jobs.salt_adapter.commands import Rider
+from kvmha.stack.history import caller
+from kvmha.stack.history.entry import COMMAND, FAILED
+from kvmha.stack.history.recording import harmless, local_user, on_host
+from kvmha.stack.history.store import Store
+from kvmha.stack.pillar.document import secrets_of
 
 _SHOWN = ("name", "node", "vm", "resource")  # other arguments may hold keys and documents
 

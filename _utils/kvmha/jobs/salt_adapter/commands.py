@@ -13,12 +13,12 @@ from typing import Any
 from kvmha.core import read_only, secrets, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_name_of
-from kvmha.history.caller import Caller
-from kvmha.history.entry import COMMAND, DONE, FAILED, REFUSED
-from kvmha.history.system_recording import Recording, harmless, local_user
-from kvmha.history.system_store import Batch, Store
-from kvmha.pillar.document import secrets_of
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.history.caller import Caller
+from kvmha.stack.history.entry import COMMAND, DONE, FAILED, REFUSED
+from kvmha.stack.history.recording import Recording, harmless, local_user
+from kvmha.stack.history.store import Batch, Store
+from kvmha.stack.pillar.document import secrets_of
 
 _ONLY_OUTPUT = ("report", "schema")  # these write no more than the file that they are asked for
 _SHOWS_WITHOUT = {"adopt_vm": ("name",), "cdrom": ("iso", "eject", "boot")}

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.host import system_room as room
+from kvmha.stack.host import room
 
 _REMOTE = ("salt://", "http://", "https://")
 _ELSEWHERE = "free some space, or put the image on a cluster filesystem and specify that path"

@@ -16,18 +16,16 @@ from kvmha.core.converge import converge
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.wait import eventually
-from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import progress
 from kvmha.jobs.run_record import Run, run_of
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.master_pillar import own_pillar
-from kvmha.salt_adapter.modules import guard
-from kvmha.salt_adapter.system_salt_pillar import DOCUMENT, compiled, document_of_node
-from kvmha.salt_adapter.system_salt_world import SaltWorld, World
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.salt_adapter import commands, members, pki
+from kvmha.jobs.salt_adapter.master_pillar import own_pillar
+from kvmha.jobs.salt_adapter.modules import guard
+from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT, compiled, document_of_node
+from kvmha.jobs.salt_adapter.world import SaltWorld, World
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import authkey
+from kvmha.stack.pillar.document import own_document
 
 R = TypeVar("R")
 

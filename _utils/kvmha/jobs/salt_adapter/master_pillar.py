@@ -7,11 +7,11 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.jobs import attendant
-from kvmha.pillar import doubts, load
-from kvmha.pillar import format_file as pillar_file
-from kvmha.pillar.document import digest, own_document
-from kvmha.schema.fields import fields_of
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.fields import fields_of
+from kvmha.stack.pillar import doubts, load
+from kvmha.stack.pillar import format_file as pillar_file
+from kvmha.stack.pillar.document import digest, own_document
 
 
 def own_pillar(

@@ -14,8 +14,8 @@ from typing import Any
 from kvmha.core import files, records
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.corosync import system_authkey as authkey
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import authkey
 
 _FILE = "members.json"
 _LOCKING = "locking"  # exists if the cluster was built with disk leases

@@ -19,7 +19,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import is_selector, names_in
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
 
 _NAMES_NO_VM = ("check_filesystem", "drill", "init")  # their ``name`` is that of something else
 _FOR_A_VM = {

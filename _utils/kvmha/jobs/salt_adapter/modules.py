@@ -19,14 +19,14 @@ from kvmha.core.names import confirmation, confirms
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
-from kvmha.pacemaker.cib.masking import masking
-from kvmha.pillar import inline_secrets, load_own
-from kvmha.pillar.document import PLANNED, OwnDocument, files_beside, secrets_of
-from kvmha.salt_adapter import misplaced
-from kvmha.salt_adapter.arguments import by_name, open_to_any, unknown, without_salts
-from kvmha.salt_adapter.internal_errors import reporting_errors
-from kvmha.salt_adapter.log import hide_unclosed
-from kvmha.salt_adapter.screen import for_people
+from kvmha.jobs.salt_adapter import misplaced
+from kvmha.jobs.salt_adapter.arguments import by_name, open_to_any, unknown, without_salts
+from kvmha.jobs.salt_adapter.internal_errors import reporting_errors
+from kvmha.jobs.salt_adapter.log import hide_unclosed
+from kvmha.jobs.salt_adapter.screen import for_people
+from kvmha.stack.pacemaker.cib.masking import masking
+from kvmha.stack.pillar import inline_secrets, load_own
+from kvmha.stack.pillar.document import PLANNED, OwnDocument, files_beside, secrets_of
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -59,7 +59,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     led to it. Salt is told that any keyword is welcome: for an unknown one, ``salt-run`` would
     exit with 0, and salt-api would call the function without it.
     """
-    from kvmha.salt_adapter.system_commands import recorded  # noqa: PLC0415 - ADR 80
+    from kvmha.jobs.salt_adapter.commands import recorded  # noqa: PLC0415 - ADR 80
 
     signature = inspect.signature(function)
     vars(function)["__signature__"] = open_to_any(signature)
@@ -350,7 +350,7 @@ def _converging(function: Callable[P, R]) -> Callable[P, R]:
 
 def _change(function: Callable[..., R], args: tuple[Any, ...], kwargs: dict[str, Any]) -> R:
     """Call a module's ``function``, and record that in the history."""
-    from kvmha.salt_adapter.system_salt_caller import recorded  # noqa: PLC0415 - ADR 80
+    from kvmha.jobs.salt_adapter.caller import recorded  # noqa: PLC0415 - ADR 80
 
     with recorded(_globals(function), function.__name__, kwargs):
         return function(*args, **kwargs)

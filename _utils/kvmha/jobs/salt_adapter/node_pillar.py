@@ -13,8 +13,8 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import is_file_name
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.log import without_excerpts
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.log import without_excerpts
 
 # An orchestration gets the document in this key: Salt would merge ``kvmha`` with the master's own.
 DOCUMENT = "kvmha_document"

@@ -10,7 +10,7 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from typing import Any
 
 from kvmha.core import printable
-from kvmha.salt_adapter import signatures
+from kvmha.jobs.salt_adapter import signatures
 
 TAG = "kvmha/progress"
 

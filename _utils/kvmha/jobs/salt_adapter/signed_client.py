@@ -13,10 +13,9 @@ from typing import Any
 from salt.client import LocalClient
 from salt.config import client_config
 
-from kvmha.salt_adapter import progress_events
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter.signatures import EXECUTOR, checker, unpacked
-from kvmha.salt_adapter.waiting import UNSIGNED, WORKING, Replies
+from kvmha.jobs.salt_adapter import commands, progress_events
+from kvmha.jobs.salt_adapter.signatures import EXECUTOR, checker, unpacked
+from kvmha.jobs.salt_adapter.waiting import UNSIGNED, WORKING, Replies
 
 # Where a minion uses sudo, Salt puts that in the place of the last one.
 _SIGNED = {"tgt_type": "list", "module_executors": [EXECUTOR, "direct_call"]}

@@ -10,7 +10,7 @@ from kvmha.core.converge import converge, is_for_the_user
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs.run_record import run_of
-from kvmha.salt_adapter import system_commands as commands
+from kvmha.jobs.salt_adapter import commands
 
 P = ParamSpec("P")
 State = Callable[P, dict[str, Any]]

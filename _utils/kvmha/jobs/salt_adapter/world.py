@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from kvmha.core.wait import pause
-from kvmha.salt_adapter import signed_client
-from kvmha.salt_adapter.system_salt_pillar import forget
-from kvmha.salt_adapter.waiting import SaltJob
+from kvmha.jobs.salt_adapter import signed_client
+from kvmha.jobs.salt_adapter.node_pillar import forget
+from kvmha.jobs.salt_adapter.waiting import SaltJob
 
 # These ask the master for the pillar, which may have a new document or new keys.
 _READ_PILLAR = (".system_node_plan.survey", "state.sls")

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from kvmha.core.names import VM_PREFIX
-from kvmha.pacemaker.schema_parts import (
+from kvmha.model.cib.parts import (
     NvSet,
     ResourceSet,
     Rule,
@@ -20,9 +20,9 @@ from kvmha.pacemaker.schema_parts import (
     order,
     xml_attribute,
 )
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, field, parts
+from kvmha.model.cib.resources import Resource
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, field, parts
 
 _LOC, _COLO, _ORD, _TICK = ("location",), ("colocation",), ("order",), ("ticket",)
 

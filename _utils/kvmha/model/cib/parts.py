@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import RECURSIVE, Scalar, field, part, parts
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import RECURSIVE, Scalar, field, part, parts
 
 
 def xml_attribute(

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
-from kvmha.pacemaker.schema_parts import NvSet, Op, identity, more, nvsets, order, xml_attribute
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import RECURSIVE, Scalar, field, part, parts
+from kvmha.model.cib.parts import NvSet, Op, identity, more, nvsets, order, xml_attribute
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import RECURSIVE, Scalar, field, part, parts
 
 
 @vocabulary(frozen=True)

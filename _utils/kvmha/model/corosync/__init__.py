@@ -7,17 +7,17 @@ corosync-qdevice(8), and for services the configuration of corosync 1 and openai
 
 from __future__ import annotations
 
-from kvmha.corosync.schema_logging import Logging
-from kvmha.corosync.schema_parts import Free, more
-from kvmha.corosync.schema_quorum import Quorum
-from kvmha.corosync.schema_totem import LinkInterface, RingNode, Totem
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, optional_field, reloadable_field
+from kvmha.model.corosync.logging import Logging
+from kvmha.model.corosync.parts import Free, more
+from kvmha.model.corosync.quorum import Quorum
+from kvmha.model.corosync.totem import LinkInterface, RingNode, Totem
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, optional_field, reloadable_field
 
 
 @vocabulary(frozen=True)
 class System:
-    """``corosync.system``: process options of the daemon."""
+    """``stack.corosync.corosync``: process options of the daemon."""
 
     qb_ipc_type: str | None = optional_field(
         "text", "IPC mechanism for clients.", "native", choices=("native", "shm", "socket")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.corosync.schema_parts import Free, more
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import optional_field
+from kvmha.model.corosync.parts import Free, more
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import optional_field
 
 _PRIORITIES = ("alert", "crit", "debug", "emerg", "err", "info", "notice", "warning")
 

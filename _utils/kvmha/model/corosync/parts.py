@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.schema.fields import optional_field
+from kvmha.model.schema.fields import optional_field
 
 Free = Mapping[str, str | int | bool]
 

@@ -4,19 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, field, part, parts
-from kvmha.vms.domain.schema_cpu import Cpu, CpuTune, MemoryBacking, MemTune, NumaTune
-from kvmha.vms.domain.schema_devices import Devices
-from kvmha.vms.domain.schema_os import Clock, Features, Os, SecLabel, Sysinfo
-from kvmha.vms.domain.schema_parts import (
-    attributes,
-    attributes_of_each,
-    raw,
-    size,
-    switch,
-    xml_value,
-)
+from kvmha.model.domain.boot import Clock, Features, Os, SecLabel, Sysinfo
+from kvmha.model.domain.cpu import Cpu, CpuTune, MemoryBacking, MemTune, NumaTune
+from kvmha.model.domain.devices import Devices
+from kvmha.model.domain.parts import attributes, attributes_of_each, raw, size, switch, xml_value
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, field, part, parts
 
 
 @vocabulary(frozen=True)

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, part, parts
-from kvmha.vms.domain.schema_parts import (
+from kvmha.model.domain.parts import (
     attributes,
     attributes_of_each,
     consent,
@@ -17,6 +15,8 @@ from kvmha.vms.domain.schema_parts import (
     xml_value,
     xml_values,
 )
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, part, parts
 
 
 @vocabulary(frozen=True)

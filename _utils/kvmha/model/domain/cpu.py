@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, parts
-from kvmha.vms.domain.schema_parts import (
+from kvmha.model.domain.parts import (
     attributes,
     attributes_of_each,
     flag,
@@ -16,6 +14,8 @@ from kvmha.vms.domain.schema_parts import (
     switch,
     xml_value,
 )
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, parts
 
 
 @vocabulary(frozen=True)

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, part, parts
-from kvmha.vms.domain.schema_disks import DomainDisk, Lease, SharedFolder
-from kvmha.vms.domain.schema_network import DomainInterface
-from kvmha.vms.domain.schema_parts import (
+from kvmha.model.domain.disks import DomainDisk, Lease, SharedFolder
+from kvmha.model.domain.network import DomainInterface
+from kvmha.model.domain.parts import (
     address,
     alias,
     attributes,
@@ -21,6 +19,8 @@ from kvmha.vms.domain.schema_parts import (
     xml_value,
     xml_values,
 )
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, part, parts
 
 
 @vocabulary(frozen=True)

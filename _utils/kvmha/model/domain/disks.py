@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Scalar, field, part
-from kvmha.vms.domain.schema_parts import (
+from kvmha.model.domain.parts import (
     address,
     alias,
     attributes,
@@ -18,6 +16,8 @@ from kvmha.vms.domain.schema_parts import (
     raw,
     xml_value,
 )
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Scalar, field, part
 
 
 @vocabulary(frozen=True)

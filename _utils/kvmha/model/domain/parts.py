@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.schema.fields import field
+from kvmha.model.schema.fields import field
 
 
 def xml_value(doc: str, xml: str, example: Any = None) -> Any:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from kvmha.core import values
-from kvmha.schema.fields import Meta
+from kvmha.model.schema.fields import Meta
 
 MASK = "**********"
 # The code of a value that YAML reads as something else than the text that it is.

@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kvmha.schema.fields import Meta, class_of, fields_of
+from kvmha.model.schema.fields import Meta, class_of, fields_of
 
 _BESIDE = "kvmha_"  # what stands beside the key kvmha is called so: kvmha_secrets
 _SLIP = 0.85  # likeness of words that differ by one letter: link and links, tokn and token

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import values
-from kvmha.schema.fields import Meta
+from kvmha.model.schema.fields import Meta
 
 # Text that YAML reads as text without quotes: words and paths, 5s and 2GiB, IPv4 addresses.
 _PLAIN = re.compile(r"([A-Za-z/][A-Za-z0-9_./-]*|\d+[A-Za-z]+|\d+(\.\d+){3})\Z")

@@ -10,8 +10,8 @@ from typing import Any
 from lxml import etree
 
 from kvmha.core import xml_text
-from kvmha.schema.fields import class_of
-from kvmha.schema.xml_fields import (
+from kvmha.model.schema.fields import class_of
+from kvmha.model.schema.xml_fields import (
     ANY,
     TEXT,
     Field,

@@ -24,8 +24,8 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.schema import kinds
-from kvmha.schema.fields import Meta, class_of
+from kvmha.model.schema import kinds
+from kvmha.model.schema.fields import Meta, class_of
 
 TEXT = "#"  # in the place of an attribute's name
 ANY = "*"

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, optional_field
-from kvmha.storage.iscsi.schema import Iscsi
-from kvmha.storage.lvm.schema import Lvm, VolumeGroup
-from kvmha.storage.multipath.schema import Multipath
-from kvmha.storage.ocfs2.schema import Ocfs2
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, optional_field
+from kvmha.model.storage.iscsi import Iscsi
+from kvmha.model.storage.lvm import Lvm, VolumeGroup
+from kvmha.model.storage.multipath import Multipath
+from kvmha.model.storage.ocfs2 import Ocfs2
 
 # Filesystems that several nodes may mount at once; of the others, one node at a time.
 SHARED = ("ocfs2", "gfs2")

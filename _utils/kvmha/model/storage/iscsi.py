@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import ipaddress
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field
 
 PORT = 3260
 

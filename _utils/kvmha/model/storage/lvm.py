@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Removable, field, state
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Removable, field, state
 
 SHARED = "shared"
 EXCLUSIVE = "exclusive"

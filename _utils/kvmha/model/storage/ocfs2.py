@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field
 
 
 @vocabulary(frozen=True)

@@ -6,15 +6,24 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from kvmha.core.names import vm_resource
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Removable, allow, field, optional_field, part, parts, section, state
-from kvmha.vm_backup.schema import VmBackup
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.libvirt.schema_migration import Migration
-from kvmha.vms.libvirt.schema_networks import Network
-from kvmha.vms.libvirt.schema_pools import Pool
-from kvmha.vms.schema_disks import Disk, Install, Seed
-from kvmha.vms.schema_monitor import Monitor, Watchdog
+from kvmha.model.domain import Domain
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import (
+    Removable,
+    allow,
+    field,
+    optional_field,
+    part,
+    parts,
+    section,
+    state,
+)
+from kvmha.model.vm_backups import VmBackup
+from kvmha.model.vms.disks import Disk, Install, Seed
+from kvmha.model.vms.migration import Migration
+from kvmha.model.vms.monitor import Monitor, Watchdog
+from kvmha.model.vms.networks import Network
+from kvmha.model.vms.pools import Pool
 
 SYSTEMS = ("linux", "windows")
 

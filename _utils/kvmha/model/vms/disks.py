@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvmha.core.values import SECTOR
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field
 
 
 @vocabulary(frozen=True)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, optional_field
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, optional_field
 
 AGENT_USER = re.compile("[a-z][-a-z0-9]*")  # the names that VirtualDomain accepts in migrate_to
 

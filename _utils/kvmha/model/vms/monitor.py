@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import field, optional_field, part
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import field, optional_field, part
 
 _URL = re.compile(r"https?://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?")
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.schema.classes import vocabulary
-from kvmha.schema.fields import Removable, field, state
+from kvmha.model.schema.classes import vocabulary
+from kvmha.model.schema.fields import Removable, field, state
 
 BRIDGE, DIRECT, ISOLATED, NAT, ROUTE = "bridge", "direct", "isolated", "nat", "route"
 # Networks whose bridge libvirt makes itself.

@@ -1,1 +1,1 @@
-"""The facts that nodes report, and their readers."""
+"""The facts that nodes report."""

@@ -11,14 +11,14 @@ from enum import Enum
 from typing import Any, TypeVar
 
 from kvmha.core.unknown import Unknown
-from kvmha.host.uplinks import LinkFault
-from kvmha.notifications.format_message import Delay
-from kvmha.pacemaker.cib.room import Room
-from kvmha.pacemaker.transitions import Transition
-from kvmha.storage.format_health import Paths, Unreachable
-from kvmha.vm_backup.format_records import History
-from kvmha.vms.snapshots.format_catalogue import Usage
-from kvmha.vms.usage.readings import VmUsage
+from kvmha.stack.host.format_uplinks import LinkFault
+from kvmha.stack.notifications.format_message import Delay
+from kvmha.stack.pacemaker.cib.room import Room
+from kvmha.stack.pacemaker.transitions import Transition
+from kvmha.stack.storage.format_health import Paths, Unreachable
+from kvmha.stack.vm_backup.format_records import History
+from kvmha.stack.vms.snapshots.format_catalogue import Usage
+from kvmha.stack.vms.usage.readings import VmUsage
 
 T = TypeVar("T")
 NOT_ASKED = Unknown("it was not asked for")
@@ -171,7 +171,7 @@ class SbdDisks:
 
 @dataclass(frozen=True)
 class Disk:
-    """A disk of the pillar on one host, see ``disks.system_identity.device``."""
+    """A disk of the pillar on one host, see ``stack.disks.identity.device``."""
 
     kind: str
     size: int = 0

@@ -7,14 +7,12 @@ from itertools import pairwise
 from typing import Any
 
 from kvmha.core.values import canonical_name
-from kvmha.observing.facts.aspects import (
-    CibSettings,
-)
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.schema import Constraint
-from kvmha.resources.overlay import merge
-from kvmha.resources.shorthands import shorthand
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cib import Constraint
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts.aspects import CibSettings
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources.overlay import merge
+from kvmha.stack.resources.shorthands import shorthand
 
 _HOLDERS = ("group", "clone", "master", "bundle")
 _PROPERTIES = ("stonith-timeout", "stonith-watchdog-timeout", "no-quorum-policy", cib.SBD_BRIDGE)

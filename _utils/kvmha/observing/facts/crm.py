@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.agents.state import SICK
 from kvmha.observing.facts.aspects import Crm
-from kvmha.pacemaker import transitions
-from kvmha.pacemaker.cib import marks as cib_marks
-from kvmha.pacemaker.cib.marks import REASONS
-from kvmha.pacemaker.format_crm_mon import offline
-from kvmha.resources import retries
+from kvmha.stack.agents.state import SICK
+from kvmha.stack.pacemaker import transitions
+from kvmha.stack.pacemaker.cib import marks as cib_marks
+from kvmha.stack.pacemaker.cib.marks import REASONS
+from kvmha.stack.pacemaker.format_crm_mon import offline
+from kvmha.stack.resources import retries
 
 _FLAGS = ("standby", "maintenance", "pending", "unclean")
 

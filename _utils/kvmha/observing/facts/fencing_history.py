@@ -16,10 +16,10 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core.values import timestamp
-from kvmha.fencing.schema import SBD
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import SBD
 from kvmha.observing.facts.aspects import Crm, Events
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.spec.cluster import ClusterSpec
 
 WATCHDOG = "watchdog"
 # Whom the fencer names where somebody said that a node is off, with stonith_admin --confirm

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from kvmha.history.entry import Entry
-from kvmha.vms.usage.readings import VmUsage
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.vms.usage.readings import VmUsage
 
 EVENTS = 20  # on the page
 

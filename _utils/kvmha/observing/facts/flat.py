@@ -11,7 +11,7 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import NO_RESPONSE, NOT_ASKED, Aspect, known
-from kvmha.pacemaker.transitions import SCHEDULED
+from kvmha.stack.pacemaker.transitions import SCHEDULED
 
 Aspects = Mapping[Aspect, Any]
 EVERYTHING = "look"  # the key of ``errors`` where nothing at all could be seen

@@ -1,4 +1,4 @@
-"""What a host says of itself before a deployment; ``system_host`` collects most of it."""
+"""What a host says of itself before a deployment; ``host`` collects most of it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kvmha.observing.facts.aspects import Disk
-from kvmha.storage.growth.desired import Layer
+from kvmha.stack.storage.growth.desired import Layer
 
 
 @dataclass(frozen=True)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import known
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.spec.cluster import ClusterSpec
 
 
 def leader(

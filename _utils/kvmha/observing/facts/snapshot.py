@@ -15,13 +15,13 @@ from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.unknown import Unknown
-from kvmha.corosync.quorum import Partition
 from kvmha.observing.facts import aspects, flat
 from kvmha.observing.facts.aspects import NO_RESPONSE, NOT_ASKED, Aspect, Crm, Membership
-from kvmha.pacemaker.cib.marks import REASONS, STOPPED
-from kvmha.pacemaker.transitions import Transition
-from kvmha.vm_backup.format_records import History
-from kvmha.vms.tasks.record import is_blocking, is_installation
+from kvmha.stack.corosync.quorum import Partition
+from kvmha.stack.pacemaker.cib.marks import REASONS, STOPPED
+from kvmha.stack.pacemaker.transitions import Transition
+from kvmha.stack.vm_backup.format_records import History
+from kvmha.stack.vms.tasks.record import is_blocking, is_installation
 
 F = TypeVar("F")
 HALTED = ("paused", "pmsuspended")  # states of libvirt's

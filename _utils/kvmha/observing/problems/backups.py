@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.printable import short
 from kvmha.core.values import age
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import VmBackups
 from kvmha.observing.problems.status import Status
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.format_records import BACKUP, PROOF, History
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, History
 
 _COMMANDS = {BACKUP: "backup_vm", PROOF: "prove_backup"}
 _FAILED = {BACKUP: "BACKUP_FAILED", PROOF: "PROOF_FAILED"}

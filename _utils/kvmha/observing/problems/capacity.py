@@ -10,12 +10,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import rounded_size, size
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Configuration, known
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.resources import placement
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.stack.resources import placement
 
 
 def check(spec: ClusterSpec, total: Mapping[str, int]) -> list[Problem]:

@@ -12,8 +12,8 @@ from dataclasses import dataclass, replace
 from kvmha.core.errors import Problem, texts
 from kvmha.core.printable import short
 from kvmha.core.unknown import Unknown
-from kvmha.corosync.warnings import single_link
-from kvmha.observing.facts import failover_result, fencing_history
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.aspects import (
     BASIC,
     Aspect,
@@ -23,10 +23,7 @@ from kvmha.observing.facts.aspects import (
     MinionState,
     Storage,
 )
-from kvmha.observing.facts.snapshot import (
-    ObservedNode,
-    Snapshot,
-)
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import (
     backups,
     capacity,
@@ -38,7 +35,8 @@ from kvmha.observing.problems import (
     vms,
 )
 from kvmha.observing.problems.status import Status, combined
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.corosync.warnings import single_link
+from kvmha.stack.fencing import failover_result
 
 
 @dataclass(frozen=True)

@@ -9,8 +9,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.core.printable import short
 from kvmha.core.values import age
-from kvmha.corosync.quorum import Partition
-from kvmha.host.desired_boot import HINT as WAITING_HINT
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import (
     Authkey,
     Crm,
@@ -25,7 +24,8 @@ from kvmha.observing.facts.aspects import (
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import waiting
 from kvmha.observing.problems.status import Status
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.corosync.quorum import Partition
+from kvmha.stack.host.desired_boot import HINT as WAITING_HINT
 
 _LATE = 900  # seconds that a message may wait
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 
 from kvmha.core.errors import Problem
-from kvmha.disks.sources import device_sizes
-from kvmha.disks.validate_owners import claimed
-from kvmha.fencing.schema import LOST
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.devices import paths, storage_disks
+from kvmha.model.fencing import LOST
 from kvmha.observing.facts.host_facts import HostDisks
 from kvmha.observing.problems.grouping import by_node
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import paths, storage_disks
+from kvmha.stack.disks.disk_sources import device_sizes
+from kvmha.stack.disks.validate_owners import claimed
 
 
 def check_disks(

@@ -9,15 +9,15 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import needs_of, problems
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.vms import NOT_DEPLOYED
-from kvmha.resources import migration_time
-from kvmha.resources.retries import GIVEN_UP
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.resources import migration_time
+from kvmha.stack.resources.retries import GIVEN_UP
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 
 from kvmha.core.errors import Problem, texts
-from kvmha.resources.retries import ACTION_FAILED, GIVEN_UP
+from kvmha.stack.resources.retries import ACTION_FAILED, GIVEN_UP
 
 
 def grouped(problems: Iterable[Problem], nodes: Collection[str]) -> list[str]:

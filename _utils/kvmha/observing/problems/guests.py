@@ -15,6 +15,7 @@ from kvmha.core.plan import Change
 from kvmha.core.printable import some
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import (
     BASIC,
     Aspect,
@@ -26,7 +27,6 @@ from kvmha.observing.facts.aspects import (
 )
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import pinned
-from kvmha.spec.cluster import ClusterSpec
 
 ANSWERS, UNCHECKED = "guest answers", "guest not checked"
 _FEW, _MANY = 3, 10  # VMs

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.names import vm_resource
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.spec.cluster import ClusterSpec
 
 
 def waiting(spec: ClusterSpec, snapshot: Snapshot) -> set[str]:

@@ -7,19 +7,14 @@ from dataclasses import replace
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration, milliseconds
-from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync.quorum import rules_of
-from kvmha.fencing.desired_sbd import header
-from kvmha.observing.facts.aspects import (
-    CibSettings,
-    CorosyncSettings,
-    SbdDisks,
-    Settings,
-)
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts.aspects import CibSettings, CorosyncSettings, SbdDisks, Settings
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pacemaker.cib.document import SBD_BRIDGE
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync.quorum import rules_of
+from kvmha.stack.fencing.desired_sbd import header
+from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE
 
 _UNSAFE = "SETTING_UNSAFE"
 _MEND = "pacemaker.configured"

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from kvmha.core.errors import Problem
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.checks import needs_of, problems
 from kvmha.observing.problems.status import combined
-from kvmha.resources.retries import GIVEN_UP
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.tasks.record import busy, is_blocking
+from kvmha.stack.resources.retries import GIVEN_UP
+from kvmha.stack.vms.tasks.record import busy, is_blocking
 
 _CHECKS = ("vms", "resources")
 NEEDS = needs_of(_CHECKS)

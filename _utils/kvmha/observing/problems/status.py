@@ -7,17 +7,17 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from kvmha.core.values import timestamp
-from kvmha.corosync.quorum import Partition
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.lvm import CLVMD, LVMLOCKD, SHARED
+from kvmha.model.vms import Vm
 from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.aspects import Aspect, Comparison, Crm, Membership, Network, Storage
 from kvmha.observing.facts.fencing_history import NodeFencing
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests
-from kvmha.resources.domains import AGENTS
-from kvmha.resources.overlay import flatten
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD, SHARED
-from kvmha.vms.schema import Vm
+from kvmha.stack.corosync.quorum import Partition
+from kvmha.stack.resources.domains import AGENTS
+from kvmha.stack.resources.overlay import flatten
 
 
 @dataclass(frozen=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from kvmha.core.unknown import Unknown
-from kvmha.fencing.desired_watchdog import reset
 from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.stack.fencing.desired_watchdog import reset
 
 
 def resets(snapshot: Snapshot, names: Collection[str]) -> list[str]:

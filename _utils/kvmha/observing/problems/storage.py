@@ -10,6 +10,9 @@ from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.core.printable import short
 from kvmha.core.values import age
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.devices import paths
+from kvmha.model.volumes import used_by_a_vm, volumes
 from kvmha.observing.facts.aspects import (
     Aspect,
     Devices,
@@ -24,12 +27,9 @@ from kvmha.observing.facts.host_facts import HostDisks
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.disks import check_disks, check_initiators
 from kvmha.observing.problems.status import Status
-from kvmha.resources.lvm import base
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import paths
-from kvmha.spec.volumes import used_by_a_vm, volumes
-from kvmha.storage.format_health import _FULL, FILLING, check_command
-from kvmha.storage.multipath.paths import data_disks, not_queueing
+from kvmha.stack.resources.lvm import base
+from kvmha.stack.storage.format_health import _FULL, FILLING, check_command
+from kvmha.stack.storage.multipath.path_faults import data_disks, not_queueing
 
 
 def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:

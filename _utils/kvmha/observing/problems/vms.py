@@ -7,15 +7,15 @@ from collections.abc import Collection, Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import restart_command
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Adoption, Catalogues, Hypervisor, Restarts, Tasks, known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import capacity, pinned
 from kvmha.observing.problems.status import Place, Status
-from kvmha.resources.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.disk_differences import BEFORE_RESTART
-from kvmha.vms.snapshots import listing
-from kvmha.vms.tasks.record import DISK_MOVE
+from kvmha.stack.resources.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
+from kvmha.stack.vms.domain.disk_differences import BEFORE_RESTART
+from kvmha.stack.vms.snapshots import listing
+from kvmha.stack.vms.tasks.record import DISK_MOVE
 
 NOT_DEPLOYED = "NOT_DEPLOYED"
 

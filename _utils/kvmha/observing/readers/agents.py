@@ -8,14 +8,14 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.agents.state import JOURNAL_TAG, RUN
-from kvmha.agents.state_table import ENTRIES
-from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
-from kvmha.pillar.document import secrets_of
+from kvmha.stack.agents.state import JOURNAL_TAG, RUN
+from kvmha.stack.agents.state_table import ENTRIES
+from kvmha.stack.node_calls import NodeContext, looks
+from kvmha.stack.pillar.document import secrets_of
 
 _PLACEHOLDER = re.compile(r"[A-Z]{2,}")
 _LINES, _BYTES, _SECONDS = 200, 2000, 10

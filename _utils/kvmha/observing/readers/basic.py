@@ -8,27 +8,26 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import at_work
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import format_tools as corosync_tools
-from kvmha.host import system as host_system
-from kvmha.host import system_boot as boot
-from kvmha.host import system_services
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Crm, Host, Hypervisor, Membership, MinionState
 from kvmha.observing.facts.crm import of_crm_mon, reasons_in
-from kvmha.observing.facts.system_incidents import failed_migrations, power_cuts
-from kvmha.observing.facts.system_look import Look
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.system_cib import query
-from kvmha.resources.system_retries import status_and_limits
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_paused import by_io_error
-from kvmha.vms.usage.system import cpu_time, measure
+from kvmha.observing.readers.incidents import failed_migrations, power_cuts
+from kvmha.observing.readers.look import Look
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync import format_tools as corosync_tools
+from kvmha.stack.host import boot, services
+from kvmha.stack.host import host as host_host
+from kvmha.stack.node_calls import at_work
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.live_cib import query
+from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.paused import by_io_error
+from kvmha.stack.vms.usage.usage import cpu_time, measure
 
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 
@@ -90,12 +89,12 @@ def hypervisor(look: Look) -> Hypervisor:
 
 def host(_look: Look) -> Host:
     """Read the kernel's tables and the records in /run."""
-    mounts = host_system.mounts()
+    mounts = host_host.mounts()
     return Host(
-        uptime=host_system.uptime(),
+        uptime=host_host.uptime(),
         addresses=addresses(),
         mounts=tuple(sorted(at for at, it in mounts.items() if it["device"].startswith("/"))),
-        held=system_services.is_masked("pacemaker"),
+        held=services.is_masked("pacemaker"),
         boot_wait=boot.reason(),
         power_cuts=power_cuts(),
         failed_migrations=failed_migrations(),

@@ -9,19 +9,19 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
-from kvmha.host import system as host
-from kvmha.host.system_memory import counted
 from kvmha.observing.facts.aspects import Configuration, Crm, Overrides, Schedule
-from kvmha.observing.facts.system_look import IF_LATE, Look
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import marks as cib_marks
-from kvmha.pacemaker.cib.history import suspended_checks
-from kvmha.pacemaker.cib.marks import STOPPED
-from kvmha.pacemaker.system_cib import query, require_cib
-from kvmha.pacemaker.transitions import Transition, of_simulation
-from kvmha.resources import vm_monitor
-from kvmha.resources.system_room import ordinary_memory
-from kvmha.resources.transition import system_simulation as simulation
+from kvmha.observing.readers.look import IF_LATE, Look
+from kvmha.stack.host import host
+from kvmha.stack.host.memory import counted
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import marks as cib_marks
+from kvmha.stack.pacemaker.cib.history import suspended_checks
+from kvmha.stack.pacemaker.cib.marks import STOPPED
+from kvmha.stack.pacemaker.live_cib import query, require_cib
+from kvmha.stack.pacemaker.transitions import Transition, of_simulation
+from kvmha.stack.resources import vm_monitor
+from kvmha.stack.resources.system_room import ordinary_memory
+from kvmha.stack.resources.transition import simulation
 
 
 def configuration(look: Look) -> Configuration:

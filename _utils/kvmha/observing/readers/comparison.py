@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
-from kvmha.deployment.node_steps import PACEMAKER
-from kvmha.deployment.stages import steps
 from kvmha.observing.facts.aspects import Comparison, Crm
-from kvmha.observing.facts.system_look import Look
+from kvmha.observing.readers.look import Look
+from kvmha.stack.stages.node_steps import PACEMAKER
+from kvmha.stack.stages.stages import steps
 
 
 def comparison(look: Look, crm: Crm | Unknown) -> Comparison:

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from functools import partial
 
-from kvmha.disks import system_identity as identity
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing.system_setup import watched
+from kvmha.model import devices as model_devices
 from kvmha.observing.facts.aspects import Devices, Disk, Redundancy, SbdDisks
-from kvmha.observing.facts.system_look import Look
-from kvmha.spec import devices as spec_devices
-from kvmha.storage import system_drbd as drbd
-from kvmha.storage import system_health as storage_health
-from kvmha.storage.iscsi import system as iscsi
+from kvmha.observing.readers.look import Look
+from kvmha.stack.disks import identity
+from kvmha.stack.fencing import sbd
+from kvmha.stack.fencing.setup import watched
+from kvmha.stack.storage import drbd
+from kvmha.stack.storage import health as storage_health
+from kvmha.stack.storage.iscsi import iscsi
 
 
 def sbd_disks(look: Look) -> SbdDisks:
@@ -27,7 +27,7 @@ def sbd_disks(look: Look) -> SbdDisks:
 
 def devices(look: Look) -> Devices:
     """Identify the disks of the pillar."""
-    disks = {path: Disk(**identity.device(path)) for path in spec_devices.paths(look.spec)}
+    disks = {path: Disk(**identity.device(path)) for path in model_devices.paths(look.spec)}
     initiator = iscsi.initiator_name() if look.spec.storage.iscsi.targets else None
     return Devices(disks, initiator or "")
 

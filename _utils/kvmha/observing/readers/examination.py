@@ -11,16 +11,16 @@ from kvmha.core import files
 from kvmha.core.in_parallel import at_once
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import canonical
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.fencing import system_fencer as fencer
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Crm, Examination
 from kvmha.observing.facts.leader import leader
-from kvmha.observing.facts.system_look import Look
-from kvmha.pacemaker import system as pacemaker
-from kvmha.storage import system_marks as marks
+from kvmha.observing.readers.look import Look
+from kvmha.stack.corosync import corosync
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.fencing import fencer
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.storage import marks
 
 _SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
 _VERIFY, _FENCING = "crm_verify", "fencing devices"

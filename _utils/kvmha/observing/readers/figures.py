@@ -7,21 +7,21 @@ import time
 from contextlib import suppress
 from functools import partial
 
-from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
-from kvmha.history.caller import SCHEDULE
-from kvmha.history.entry import DONE, Entry
-from kvmha.history.query import Query
-from kvmha.host import system as host
-from kvmha.notifications import system_history as history
+from kvmha.model.storage import Filesystem
 from kvmha.observing.facts.figures import EVENTS, Figures, Space
-from kvmha.storage import system_answers as answers
-from kvmha.storage.lvm import system as lvm
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.tasks.system_child import in_child
-from kvmha.vms.usage import system as usage
+from kvmha.stack.history.caller import SCHEDULE
+from kvmha.stack.history.entry import DONE, Entry
+from kvmha.stack.history.query import Query
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext, looks
+from kvmha.stack.notifications import node_history
+from kvmha.stack.storage import answers
+from kvmha.stack.storage.lvm import lvm
+from kvmha.stack.vms.tasks.child import in_child
+from kvmha.stack.vms.usage import usage
 
 _MONTH = 31 * 86_400
 
@@ -55,7 +55,7 @@ def figures(here: NodeContext) -> Figures:
 
 def _last_events() -> tuple[Entry, ...]:
     """Each night's backups would fill the page."""
-    entries = history.read(Query(since=time.time() - _MONTH))
+    entries = node_history.read(Query(since=time.time() - _MONTH))
     return tuple(it for it in entries if (it.user, it.outcome) != (SCHEDULE.user, DONE))[-EVENTS:]
 
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from kvmha.host import system as host
 from kvmha.observing.facts.aspects import Adoption, Failovers, Filesystems, Tasks, VmBackups
-from kvmha.observing.facts.system_look import Look
-from kvmha.resources.system_domains import adopted
-from kvmha.storage import system_health as storage_health
-from kvmha.storage import system_marks as marks
-from kvmha.vms import system_backup_state as backups
-from kvmha.vms.system_processes import guests
+from kvmha.observing.readers.look import Look
+from kvmha.stack.host import host
+from kvmha.stack.resources.system_domains import adopted
+from kvmha.stack.storage import health as storage_health
+from kvmha.stack.storage import marks
+from kvmha.stack.vms import backup_state
+from kvmha.stack.vms.processes import guests
 
 
 def filesystems(look: Look) -> Filesystems:
@@ -30,7 +30,7 @@ def adoption(_look: Look) -> Adoption:
 
 def tasks(look: Look) -> Tasks:
     """Read the VMs' locks."""
-    return Tasks(backups.jobs(look.spec, look.here.node, guests()))
+    return Tasks(backup_state.jobs(look.spec, look.here.node, guests()))
 
 
 def failovers(look: Look) -> Failovers:
@@ -40,5 +40,5 @@ def failovers(look: Look) -> Failovers:
 
 def vm_backups(look: Look) -> VmBackups:
     """Read the histories in the VMs' folders; the backup directory is not touched."""
-    histories = backups.histories(look.spec)
-    return VmBackups(histories, backups.scheduled_since(), backups.directory_error())
+    histories = backup_state.histories(look.spec)
+    return VmBackups(histories, backup_state.scheduled_since(), backup_state.directory_error())

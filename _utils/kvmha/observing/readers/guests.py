@@ -5,10 +5,10 @@ from __future__ import annotations
 from functools import partial
 
 from kvmha.observing.facts.aspects import Labels, Restarts, Serial
-from kvmha.observing.facts.system_look import Look
-from kvmha.vms.domain import system as domain_system
-from kvmha.vms.libvirt import system_selinux as selinux
-from kvmha.vms.system_processes import guests
+from kvmha.observing.readers.look import Look
+from kvmha.stack.vms.domain import system_definition as domain_system
+from kvmha.stack.vms.libvirt import selinux
+from kvmha.stack.vms.processes import guests
 
 
 def serial(look: Look) -> Serial:

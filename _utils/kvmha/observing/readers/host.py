@@ -9,24 +9,23 @@ from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync.system_node_key import key_in_use
-from kvmha.disks import system_identity as identity
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.spec import devices
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import system as iscsi
-from kvmha.storage.multipath.system_paths import single_paths
-from kvmha.storage.system_lockspaces import locks_over
-from kvmha.vms import system_processes as vm_processes
-from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+from kvmha.model import devices
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync.node_key import key_in_use
+from kvmha.stack.disks import identity
+from kvmha.stack.fencing import watchdog
+from kvmha.stack.host import host, kernel
+from kvmha.stack.storage.iscsi import iscsi
+from kvmha.stack.storage.lockspaces import locks_over
+from kvmha.stack.storage.multipath.paths import single_paths
+from kvmha.stack.vms import processes as vm_processes
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 
 _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain while it runs
 
 
 def facts(spec: ClusterSpec) -> dict[str, Any]:
-    """Return what a preflight wants to know of this host, see ``kvmha.deployment.preflight``."""
+    """Return what a preflight wants to know of this host, see ``kvmha.operations.deployment.preflight``."""
     sbd = spec.fencing.sbd
     over_links = spec.storage.uses_dlm and len(spec.nodes[0].links) > 1
     links = [address for node in spec.nodes for address in node.links]

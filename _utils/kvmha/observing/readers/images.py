@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from kvmha.observing.facts.aspects import Catalogues, Moves
-from kvmha.observing.facts.system_look import Look
-from kvmha.vms import system_move
-from kvmha.vms.snapshots import system_catalogue
+from kvmha.observing.readers.look import Look
+from kvmha.stack.vms import moves as vms_moves
+from kvmha.stack.vms.snapshots import catalogues as snapshots_catalogues
 
 
 def moves(look: Look) -> Moves:
     """Read the records of disk moves."""
-    return Moves(tuple(vm.name for vm in look.spec.vms if system_move.begun(look.spec, vm)))
+    return Moves(tuple(vm.name for vm in look.spec.vms if vms_moves.begun(look.spec, vm)))
 
 
 def catalogues(look: Look) -> Catalogues:
     """Read the catalogues of snapshots."""
-    return Catalogues(system_catalogue.usages(look.spec))
+    return Catalogues(snapshots_catalogues.usages(look.spec))

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 from functools import partial
 
-from kvmha.corosync import format_tools as corosync_tools
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing import system_watchdog
-from kvmha.host import system_uplinks as uplinks
 from kvmha.observing.facts.aspects import Link, Network, Qemu, Storage, Watchdog
-from kvmha.observing.facts.system_basic import node_names
-from kvmha.observing.facts.system_look import Look
-from kvmha.storage import system_answers as answers
-from kvmha.storage import system_health as storage_health
-from kvmha.storage import system_lockspaces
-from kvmha.vms.system_processes import guest_processes
+from kvmha.observing.readers.basic import node_names
+from kvmha.observing.readers.look import Look
+from kvmha.stack.corosync import format_tools as corosync_tools
+from kvmha.stack.fencing import sbd
+from kvmha.stack.fencing import watchdog as fencing_watchdog
+from kvmha.stack.host import uplinks
+from kvmha.stack.storage import answers, lockspaces
+from kvmha.stack.storage import health as storage_health
+from kvmha.stack.vms.processes import guest_processes
 
 
 def qemu(_look: Look) -> Qemu:
@@ -34,15 +33,15 @@ def watchdog(look: Look) -> Watchdog:
     """Ask systemd for sbd, and the kernel for its watchdog."""
     if not look.spec.fencing.sbd:
         return Watchdog()
-    return Watchdog(sbd.runs(look.runner), system_watchdog.nowayout())
+    return Watchdog(sbd.runs(look.runner), fencing_watchdog.nowayout())
 
 
 def storage(look: Look) -> Storage:
     """Read DLM's state, the report of storage-watch, and the locks of earlier test writes."""
     check = partial(answers.require, seconds=look.seconds, light=True)
     return Storage(
-        system_lockspaces.lockspaces(),
-        system_lockspaces.locks_over(),
+        lockspaces.lockspaces(),
+        lockspaces.locks_over(),
         storage_health.unreachable(),
         look.parts({it.mount: partial(check, it) for it in look.spec.storage.filesystems})[1],
     )

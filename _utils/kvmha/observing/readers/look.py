@@ -5,17 +5,17 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.in_parallel import Tasks, at_once
 from kvmha.core.runner import Runner
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.node_calls import NodeContext
 
 IF_LATE = "; if the host is only busy, raise deadlines.check in the pillar"
 
 
 @dataclass(frozen=True)
 class Look:
-    """One request on this node: see ``system.observe``. ``spec`` has only the VMs asked for."""
+    """One request on this node: see ``on_node.observe``. ``spec`` has only the VMs asked for."""
 
     here: NodeContext
     spec: ClusterSpec

@@ -8,15 +8,15 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, looks
 from kvmha.core.in_parallel import at_once
 from kvmha.core.memo import one_look
 from kvmha.core.unknown import Unknown
-from kvmha.observing.facts import system_basic as basic
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.observing.facts.system_look import IF_LATE, Look
-from kvmha.pillar.document import PillarDiffers
+from kvmha.observing.readers import basic
+from kvmha.observing.readers.look import IF_LATE, Look
+from kvmha.stack.node_calls import Minion, NodeContext, looks
+from kvmha.stack.pillar.document import PillarDiffers
 
 # These take Pacemaker's view as an argument. They run one after the other, with their own timeouts.
 _LATER = (Aspect.SCHEDULE, Aspect.OVERRIDES, Aspect.COMPARISON, Aspect.SETTINGS, Aspect.EXAMINATION)

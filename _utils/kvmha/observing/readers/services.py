@@ -11,18 +11,18 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.corosync import system as corosync
-from kvmha.fencing import format_log as fencing_log
-from kvmha.host import system_services
-from kvmha.host.desired_runtime import PROPERTIES, fault
-from kvmha.host_health.system import present_faults
-from kvmha.monitoring.desired import METRICS
-from kvmha.notifications.desired import SETTINGS, UNIT
-from kvmha.notifications.system_state import for_status
 from kvmha.observing.facts.aspects import Authkey, Events, Services
-from kvmha.observing.facts.system_look import Look
-from kvmha.pacemaker import system as pacemaker
-from kvmha.vm_backup.desired import TIMER as BACKUPS
+from kvmha.observing.readers.look import Look
+from kvmha.stack.corosync import corosync
+from kvmha.stack.fencing import format_log as fencing_log
+from kvmha.stack.host import services as host_services
+from kvmha.stack.host.desired_runtime import PROPERTIES, fault
+from kvmha.stack.host_health.examination import present_faults
+from kvmha.stack.monitoring.desired import METRICS
+from kvmha.stack.notifications.desired import SETTINGS, UNIT
+from kvmha.stack.notifications.state_file import for_status
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.vm_backup.desired import TIMER as BACKUPS
 
 LOG = Path(pacemaker.LOG)
 _TAIL = 4 << 20  # bytes
@@ -50,7 +50,7 @@ def failed_units(runner: Runner, root: Path = Path("/")) -> dict[str, str]:
         if files.below(root, timer.timer_path).exists():
             is_permanent |= {timer.unit: True, f"{timer.name}.service": False}
     states = (
-        system_services.properties(runner, list(is_permanent), PROPERTIES) if is_permanent else []
+        host_services.properties(runner, list(is_permanent), PROPERTIES) if is_permanent else []
     )
     if not all(states):
         raise KvmhaError("systemd does not respond", hint="on the node: systemctl status")

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
-from kvmha.corosync import format_cmap as corosync_cmap
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.observing.facts.aspects import (
-    CorosyncSettings,
-    Crm,
-    Settings,
-)
+from kvmha.observing.facts.aspects import CorosyncSettings, Crm, Settings
 from kvmha.observing.facts.cib_settings import of_cib
-from kvmha.observing.facts.system_look import Look
-from kvmha.pacemaker.system_cib import require_cib
+from kvmha.observing.readers.look import Look
+from kvmha.stack.corosync import corosync
+from kvmha.stack.corosync import format_cmap as corosync_cmap
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker.live_cib import require_cib
 
 _CMAP = ("totem.token", "totem.consensus", corosync_cmap.NORMAL, "quorum.", "runtime.votequorum.")
 

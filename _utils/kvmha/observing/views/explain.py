@@ -11,10 +11,10 @@ from kvmha.core.serialize import to_dict
 from kvmha.core.typed_values import INFINITY, score_text
 from kvmha.core.values import canonical
 from kvmha.observing.views.explain_nodes import NodeReason, on_node
-from kvmha.pacemaker.cib.read import Reading
-from kvmha.pacemaker.format_scores import Scores, parse
-from kvmha.pacemaker.transitions import begun
-from kvmha.resources.domains import configs, file_name
+from kvmha.stack.pacemaker.cib.read import Reading
+from kvmha.stack.pacemaker.format_scores import Scores, parse
+from kvmha.stack.pacemaker.transitions import begun
+from kvmha.stack.resources.domains import configs, file_name
 
 _POLICIES = {
     "freeze": "active resources keep running, but none are started",
@@ -59,7 +59,7 @@ def explain(cib: Any, simulation: Any, vm: str) -> Explanation:
     """Return why ``vm`` runs where it does.
 
     ``vm`` is the name of a VM or the id of a resource, ``cib`` the root of a CIB with its
-    status, ``simulation`` that of crm_simulate's answer (see ``kvmha.pacemaker.format_scores``).
+    status, ``simulation`` that of crm_simulate's answer (see ``kvmha.stack.pacemaker.format_scores``).
     """
     reading, scores = Reading(cib), parse(simulation)
     by_config = (resource for resource, path in configs(cib).items() if file_name(path) == vm)

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kvmha.core.typed_values import INFINITY, score_text
-from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
-from kvmha.pacemaker.cib.read import Pair, Reading, Wish, number
-from kvmha.pacemaker.format_scores import Scores
-from kvmha.resources.retries import retried
+from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
+from kvmha.stack.pacemaker.cib.read import Pair, Reading, Wish, number
+from kvmha.stack.pacemaker.format_scores import Scores
+from kvmha.stack.resources.retries import retried
 
 _CLEAR = "crm_resource --clear --resource"
 

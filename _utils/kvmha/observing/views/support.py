@@ -13,9 +13,9 @@ from kvmha.core import printable
 from kvmha.core.printable import table
 from kvmha.core.secrets import HIDDEN, sets_secret, without_secrets
 from kvmha.core.values import utc
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import of_kind, paths
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.devices import of_kind, paths
 
 _NAMED = (
     "This report contains no passwords or keys. It does contain the names of hosts and VMs, "

@@ -9,12 +9,12 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.printable import short, table
 from kvmha.core.values import age, utc
-from kvmha.corosync.quorum import Partition
 from kvmha.observing.facts.aspects import Aspect, Crm, Membership, SbdDisks, Storage, known
 from kvmha.observing.facts.fencing_history import NodeFencing
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.problems.status import LinkState, Place, Status
 from kvmha.observing.problems.vms import is_hidden
+from kvmha.stack.corosync.quorum import Partition
 
 WIDTH = 96  # salt-run indents by four
 _MOST_PLACES = 12  # VMs with a line each; above that a line for each host

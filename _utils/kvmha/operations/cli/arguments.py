@@ -12,10 +12,10 @@ from collections.abc import Collection, Mapping, Sequence
 from itertools import takewhile
 from typing import Any, NoReturn
 
-from kvmha.cli.overview import WIDTH
-from kvmha.cli.runner_verbs import Parameter, Verb, dashed
-from kvmha.command.verbs import HostVerb
 from kvmha.core.errors import KvmhaError
+from kvmha.operations.cli.overview import WIDTH
+from kvmha.operations.cli.runner_verbs import Parameter, Verb, dashed
+from kvmha.unattended.command.verbs import HostVerb
 
 VM, HOST, MINION, FILE = "VM", "HOST", "MINION", "FILE"  # completion goes by these placeholders
 _NAMED = re.compile(r"([a-z][\w-]*)=(.*)", re.DOTALL)

@@ -12,8 +12,8 @@ from importlib import import_module
 from pathlib import Path
 from types import ModuleType
 
-from kvmha.cli.arguments import FILE, HOST, MINION, VM, Parser
 from kvmha.core.errors import KvmhaError
+from kvmha.operations.cli.arguments import FILE, HOST, MINION, VM, Parser
 
 _FILE = "names.json"
 

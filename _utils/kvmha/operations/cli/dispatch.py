@@ -13,11 +13,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from kvmha import __version__, loader
-from kvmha.cli import arguments, overview
-from kvmha.cli.arguments import Parser, WrongUsage
-from kvmha.cli.runner_verbs import Verb, dashed, names_in, verb_in
-from kvmha.command.verbs import HOST_VERBS
 from kvmha.core.errors import KvmhaError
+from kvmha.operations.cli import arguments, overview
+from kvmha.operations.cli.arguments import Parser, WrongUsage
+from kvmha.operations.cli.runner_verbs import Verb, dashed, names_in, verb_in
+from kvmha.unattended.command.verbs import HOST_VERBS
 
 Verbs = Mapping[str, Path | None]  # the runner file of each verb, if it has one
 _CHECK = (
@@ -94,16 +94,16 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         given, options = arguments.parse(parser, verb, words, verbs)
         if name == "check" and options.files and not given:
             return _check(options)
-        from kvmha.cli.system_salt import run
+        from kvmha.operations.cli.salt_run import run
 
         run(arguments.for_salt(verb, given, options), options)
     elif name in HOST_VERBS:
         options = parser.parse_args([f"--{it}" if it.startswith("minion=") else it for it in words])
-        from kvmha.cli.system_salt import run_on_hosts
+        from kvmha.operations.cli.salt_run import run_on_hosts
 
         run_on_hosts(name, options)
     else:
-        from kvmha.cli.system_completion import script
+        from kvmha.operations.cli.completion import script
 
         sys.stdout.write(script(parser.parse_args(words).shell))
     return 0
@@ -111,7 +111,7 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
 
 def _check(options: argparse.Namespace) -> int:
     try:
-        from kvmha.first_pillar.system_check import check_files, text
+        from kvmha.operations.cluster.pillar_check.pillar_check import check_files, text
     except ModuleNotFoundError as error:
         hint = "install kvmha with pip, which adds lxml and PyYAML"
         raise KvmhaError(f"{sys.executable} has no module {error.name}", hint=hint) from None
@@ -121,7 +121,7 @@ def _check(options: argparse.Namespace) -> int:
 
 
 def _complete(verbs: Verbs) -> None:
-    from kvmha.cli.system_completion import complete
+    from kvmha.operations.cli.completion import complete
 
     parser = Parser("kvmha")
     parser.add_argument("--version", action="store_true")

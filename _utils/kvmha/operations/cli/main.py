@@ -14,7 +14,7 @@ def main(argv: list[str] | None = None) -> int:
         sys.stdout.reconfigure(errors="backslashreplace")  # the locale may be ASCII
     try:
         try:
-            from kvmha.cli.system_verbs import perform
+            from kvmha.operations.cli.dispatch import perform
 
             return perform(sys.argv[1:] if argv is None else argv)
         finally:

@@ -6,16 +6,16 @@ import argparse
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.cli import system_node
 from kvmha.core.disruption import Disruption
 from kvmha.core.errors import Refused
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import attendant
-from kvmha.jobs.system_nodes import Nodes, required
-from kvmha.jobs.system_salt_run import answer_of
-from kvmha.salt_adapter import system_commands as commands
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.rule_helpers import known
+from kvmha.jobs.nodes import Nodes, required
+from kvmha.jobs.salt_adapter import commands
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_run import answer_of
+from kvmha.model.rule_helpers import known
+from kvmha.operations.cli import on_node
 
 
 def perform(opts: Mapping[str, Any], verb: str, given: argparse.Namespace) -> dict[str, Any]:
@@ -39,7 +39,7 @@ def _lines(master: Master, verb: str, given: argparse.Namespace) -> dict[str, An
 
 def _poweroff(nodes: Nodes, given: argparse.Namespace) -> list[str]:
     """Ask every host, because each reaches only those that are online in its Pacemaker."""
-    function = system_node.poweroff if given.yes else system_node.plan_poweroff
+    function = on_node.poweroff if given.yes else on_node.plan_poweroff
     answers = nodes.try_each(nodes.minions, function, given.within)
     heard = [it for it in answers.values() if not isinstance(it, Unknown)]
     lines = dict.fromkeys(line for it in heard or required(answers).values() for line in it)
@@ -63,4 +63,4 @@ def _continue_without(nodes: Nodes, given: argparse.Namespace) -> list[str]:
         if not (user := attendant.current()).can_be_asked:
             raise Refused(f"not confirmed: {text}", hint="repeat the command with --yes")
         user.ask(f"{text}. Then the VMs start.", (), impact, names)
-    return [*nodes.ask(survivor, system_node.continue_without, tuple(given.hosts), given.is_off)]
+    return [*nodes.ask(survivor, on_node.continue_without, tuple(given.hosts), given.is_off)]

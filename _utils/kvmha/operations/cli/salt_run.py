@@ -12,12 +12,12 @@ from contextlib import contextmanager
 from importlib import import_module
 from importlib.util import find_spec
 
-from kvmha.cli import system_completion as completion
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.garbage import seldom_collected
 from kvmha.core.salt_commands import fetch_modules
 from kvmha.jobs import attendant
+from kvmha.operations.cli import completion
 
 
 def run(words: Sequence[str], options: argparse.Namespace) -> None:
@@ -27,7 +27,7 @@ def run(words: Sequence[str], options: argparse.Namespace) -> None:
 
         salt_run()
     # Each of our runner files imports this. Salt exits with 0 if it finds none of them.
-    if "kvmha.salt_adapter.loading" not in sys.modules:
+    if "kvmha.jobs.salt_adapter.loading" not in sys.modules:
         raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
 
 
@@ -38,7 +38,7 @@ def run_on_hosts(verb: str, options: argparse.Namespace) -> None:
         from salt.output import display_output
         from salt.utils.verify import check_user
 
-        from kvmha.cli.system_master import perform
+        from kvmha.operations.cli.on_master import perform
 
         salt_run = SaltRun()
         salt_run.parse_args()

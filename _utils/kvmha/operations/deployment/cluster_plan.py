@@ -10,14 +10,14 @@ from kvmha.core.address import LIVE
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
-from kvmha.deployment.node_steps import DOMAIN, PACEMAKER
-from kvmha.deployment.steps import Step
-from kvmha.deployment.survey import Answers
-from kvmha.host.desired_runtime import UPKEEP
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, known
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.resources import desired as resources_desired
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.deployment.survey import Answers
+from kvmha.stack.host.desired_runtime import UPKEEP
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.stages.node_steps import DOMAIN, PACEMAKER
+from kvmha.stack.stages.steps import Step
 
 KEY = "corosync:authkey"
 CLUSTER = "cluster"  # who has what is done once

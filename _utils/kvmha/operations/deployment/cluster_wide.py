@@ -11,11 +11,11 @@ from typing import Any
 
 from kvmha.core.address import Address
 from kvmha.core.plan import Change, Disruption, Plan
-from kvmha.corosync.diff import diff
-from kvmha.corosync.format_conf import Section, flatten
-from kvmha.deployment.stages import RESTART, before_start
-from kvmha.deployment.steps import Step
-from kvmha.deployment.survey import Answers, StepPlan
+from kvmha.operations.deployment.survey import Answers, StepPlan
+from kvmha.stack.corosync.diff import diff
+from kvmha.stack.corosync.format_conf import Section, flatten
+from kvmha.stack.stages.stages import RESTART, before_start
+from kvmha.stack.stages.steps import Step
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"

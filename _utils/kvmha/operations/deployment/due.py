@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from kvmha.deployment.cluster_plan import Part
-from kvmha.deployment.node_steps import (
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import gates
+from kvmha.operations.deployment.cluster_plan import Part
+from kvmha.stack.stages.node_steps import (
     DISKS,
     DOMAIN,
     IMPACT,
@@ -16,11 +19,8 @@ from kvmha.deployment.node_steps import (
     STOPPED_VM,
     vms,
 )
-from kvmha.deployment.stages import stages
-from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
-from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.problems import gates
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.stages.stages import stages
+from kvmha.stack.stages.steps import MasterStep, NodeSls, Stage, Step
 
 
 @dataclass(frozen=True)

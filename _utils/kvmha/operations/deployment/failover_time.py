@@ -10,11 +10,11 @@ from kvmha.core.address import NODE, PRIMITIVE, Address
 from kvmha.core.plan import Change
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import whole_seconds
-from kvmha.fencing.schema import SBD, FencingDevice
-from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.resources.fencing import delays_of
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import SBD, FencingDevice
+from kvmha.stack.pacemaker.cib import watchdog_wait
+from kvmha.stack.resources.fencing import delays_of
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3000, 4000

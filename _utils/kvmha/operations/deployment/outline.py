@@ -15,11 +15,11 @@ from kvmha.core import printable
 from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption
-from kvmha.deployment.cluster_plan import CLUSTER, Line, brief
-from kvmha.host.uplinks import WATCH
-from kvmha.pacemaker.cib.document import UPLINK
-from kvmha.pacemaker.cib.thresholds import THRESHOLD
-from kvmha.resources.retry import RETRY
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Line, brief
+from kvmha.stack.host.format_uplinks import WATCH
+from kvmha.stack.pacemaker.cib.document import UPLINK
+from kvmha.stack.pacemaker.cib.thresholds import THRESHOLD
+from kvmha.stack.resources.retry import RETRY
 
 _MOST_NAMES = 6
 _RETRIES = "retries: VMs, mounts and volumes that fail to start are tried again"

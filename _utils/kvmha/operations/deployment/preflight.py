@@ -8,15 +8,15 @@ import kvmha
 from kvmha.core.errors import Problem, texts
 from kvmha.core.salt_commands import is_managed_server
 from kvmha.core.values import duration
-from kvmha.corosync import validate_version as corosync_version
+from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import capacity
 from kvmha.observing.problems.disks import check_disks, check_initiators, missing, spared
 from kvmha.observing.problems.grouping import grouped
-from kvmha.pillar.warnings import warnings
-from kvmha.resources.desired import initial
-from kvmha.spec.cluster import ClusterSpec, Node
+from kvmha.stack.corosync import validate_version as corosync_version
+from kvmha.stack.pillar.warnings import warnings
+from kvmha.stack.resources.desired import initial
 
 Hosts = Mapping[str, HostFacts]
 

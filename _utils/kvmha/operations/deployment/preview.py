@@ -12,10 +12,10 @@ from kvmha.core.allowance import Allowance, permission
 from kvmha.core.errors import Problem, texts
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import at_next_start, change_to_dict
-from kvmha.deployment import failover_time, outline
-from kvmha.deployment.cluster_plan import CLUSTER, ClusterPlan
-from kvmha.deployment.failover_time import FailoverTime
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.deployment import failover_time, outline
+from kvmha.operations.deployment.cluster_plan import CLUSTER, ClusterPlan
+from kvmha.operations.deployment.failover_time import FailoverTime
 
 _PROVEN = re.compile(r"\S+: proven: ")  # a note that is the same in every run
 

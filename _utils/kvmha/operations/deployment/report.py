@@ -10,9 +10,9 @@ from kvmha.core.address import Address
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Change, Disruption, Plan, at_next_start
 from kvmha.core.serialize import from_dict
-from kvmha.deployment import cluster_plan, outline, preview
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.observing.facts.failover_result import FailoverResult
+from kvmha.operations.deployment import cluster_plan, outline, preview
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.stack.fencing.failover_result import FailoverResult
 
 # States whose ID would read as the opposite of their failure.
 _PLANNING = ("kvmha.spec_valid", "kvmha.planned")

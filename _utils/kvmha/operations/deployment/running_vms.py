@@ -10,7 +10,7 @@ from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.observing.facts.aspects import Restarts
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.vms.tasks.record import busy, is_blocking
+from kvmha.stack.vms.tasks.record import busy, is_blocking
 
 
 def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Change]]:

@@ -1,4 +1,4 @@
-"""The contents of the SLS files, as Salt's high data, derived from ``kvmha.deployment.stages``."""
+"""The contents of the SLS files, as Salt's high data, derived from ``kvmha.stack.stages.stages``."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.deployment import node_steps
-from kvmha.deployment.stages import stages
-from kvmha.deployment.steps import NodeSls, Step
-from kvmha.resources import migration_time
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.resources import migration_time
+from kvmha.stack.stages import node_steps
+from kvmha.stack.stages.stages import stages
+from kvmha.stack.stages.steps import NodeSls, Step
 
 High = dict[str, Any]  # ID -> state function -> arguments; also ``include`` and ``extend``
 

@@ -9,10 +9,10 @@ from typing import Any
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import from_dict
-from kvmha.deployment.steps import Step
-from kvmha.fencing.disk_change import SbdSetup
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.stack.fencing.desired_disk_change import SbdSetup
+from kvmha.stack.stages.steps import Step
 
 
 @dataclass(frozen=True)

@@ -8,19 +8,21 @@ from kvmha.core import printable
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
-from kvmha.deployment import cluster_plan
-from kvmha.deployment import system_copies as copies
-from kvmha.deployment import system_installations as installations
-from kvmha.deployment.decisions import decisions
-from kvmha.deployment.stages import RESTART, VALIDATED, steps
-from kvmha.deployment.survey import Survey
-from kvmha.host.desired_runtime import RESET
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_health import keep_as_latest
+from kvmha.jobs import excuses
+from kvmha.jobs.health import keep_as_latest
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.grouping import grouped
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.deployment import (
+    cluster_plan,
+    system_copies,
+    system_installations,
+    system_survey,
+)
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.deployment.survey import Survey
+from kvmha.stack.host.desired_runtime import RESET
+from kvmha.stack.stages.stages import RESTART, VALIDATED, steps
 
 _MOST = 3  # addresses that a line names
 
@@ -35,7 +37,7 @@ def left(master: Master) -> tuple[list[str], list[str]]:
     settled = decided.due.settled if decided.due else ()
     # A restart without permission is a note of its own step.
     listed = [it for it in steps(cluster) if it.function != RESTART and it.id not in settled]
-    seen = preflight.observe_again(master, cluster, pillar, frozenset(it.id for it in listed))
+    seen = system_survey.observe_again(master, cluster, pillar, frozenset(it.id for it in listed))
     snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
     keep_as_latest(master, snapshot, is_unjudged=True)
     if decided.due and gates.gate("validated").quick.problems_among(cluster, snapshot, names):
@@ -45,7 +47,9 @@ def left(master: Master) -> tuple[list[str], list[str]]:
     remaining = cluster_plan.joined(parts.values(), Allowance()).lines
     lines = [
         line.text(names)
-        for line in copies.set_aside(master, installations.set_aside(master, remaining, snapshot))
+        for line in system_copies.set_aside(
+            master, system_installations.set_aside(master, remaining, snapshot)
+        )
         # A timer's run may fail at any time; the status reports that.
         if not line.change.address.endswith(RESET)
     ]

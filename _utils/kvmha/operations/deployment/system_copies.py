@@ -6,24 +6,24 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, lasts
-from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Disruption, Plan
-from kvmha.deployment.cluster_plan import Line
-from kvmha.deployment.decisions import decisions
-from kvmha.deployment.system_installations import install
-from kvmha.host.system_homes import housed
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_job import Job
-from kvmha.operations.vm_relocation import system_node as relocation
-from kvmha.operations.vm_relocation import system_plan as relocation_plan
-from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.jobs import lock
+from kvmha.jobs.health import latest
+from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import allowance
+from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.deployment.cluster_plan import Line
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.deployment.system_installations import install
+from kvmha.operations.vm.relocation import on_node as relocation
+from kvmha.operations.vm.relocation import plan as relocation_plan
+from kvmha.stack.host.homes import housed
+from kvmha.stack.node_calls import NodeContext, lasts
+from kvmha.stack.vms import running_disks
+from kvmha.stack.vms.libvirt.blocks import Blocks
 
 
 def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:

@@ -10,15 +10,15 @@ from typing import Any
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
-from kvmha.deployment import system_waiting
-from kvmha.jobs.system_cluster_cib import agent_types, of_cluster
-from kvmha.pacemaker.cib import masking
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pillar import load_own, load_part
-from kvmha.pillar.document import own_document, secrets_of
-from kvmha.resources import desired
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import is_part
+from kvmha.jobs.cluster_cib import agent_types, of_cluster
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import is_part
+from kvmha.operations.deployment import system_waiting
+from kvmha.stack.pacemaker.cib import masking
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pillar import load_own, load_part
+from kvmha.stack.pillar.document import own_document, secrets_of
+from kvmha.stack.resources import desired
 
 _Data = Mapping[str, Any]
 

@@ -11,18 +11,18 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.deployment.system_failover_node import fence_and_measure, keep_result
-from kvmha.jobs.system_health import earlier, latest, validate
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, is_permitted, run
-from kvmha.jobs.system_sick_vms import beside_sick_vms
-from kvmha.migration.system_master_starts import failing_failovers
-from kvmha.observing.facts import failover_result
+from kvmha.jobs.health import earlier, latest, validate
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, is_permitted, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.sick_vms import beside_sick_vms
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, Failovers
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests, sickness
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.deployment.system_failover_node import fence_and_measure, keep_result
+from kvmha.operations.vm.migration.starts import failing_failovers
+from kvmha.stack.fencing import failover_result
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext, acts
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import system as corosync
-from kvmha.deployment import failover
-from kvmha.fencing import system_fencer as fencers
-from kvmha.observing.facts import failover_result
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources import retries
-from kvmha.storage import system_marks as marks
+from kvmha.operations.deployment import failover
+from kvmha.stack.corosync import corosync
+from kvmha.stack.fencing import failover_result, fencer
+from kvmha.stack.node_calls import NodeContext, acts
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources import retries
+from kvmha.stack.storage import marks
 
 
 @acts
@@ -25,7 +24,7 @@ def fence_and_measure(here: NodeContext, vm: str, node: str) -> failover.Times:
         return retries.hosts(pacemaker.status(here.runner), vm_resource(vm))
 
     return failover.measure(
-        fence=lambda: fencers.fence(here.runner, node),
+        fence=lambda: fencer.fence(here.runner, node),
         is_lost=lambda: node not in corosync.status(here.runner)["members"],
         hosts_now=hosts_now,
         node=node,

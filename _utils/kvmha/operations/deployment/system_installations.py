@@ -7,20 +7,20 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from kvmha.calls.system_node_calls import NodeContext, lasts
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Disruption, Plan
-from kvmha.deployment.cluster_plan import Line
-from kvmha.deployment.decisions import decisions
-from kvmha.deployment.system_desired_cib import of_one_vm
-from kvmha.jobs import system_vm_power as power
-from kvmha.observing.facts.failover_result import vm_to_prove
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.resources import system as resources
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.install.desired import task_changes
-from kvmha.vms.schema import Vm
+from kvmha.operations.deployment.cluster_plan import Line
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.deployment.system_desired_cib import of_one_vm
+from kvmha.stack.fencing.failover_result import vm_to_prove
+from kvmha.stack.node_calls import NodeContext, lasts
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.install.desired import task_changes
 
 
 def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Vm]:
@@ -79,5 +79,5 @@ def install(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
     allowed = Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
     added, _ = resources.apply(here.runner, desired, allow=allowed, on_progress=here.tell)
     if not here.vm(vm).stopped:
-        power.start(here, (vm,))  # waits, and fails if the VM does not start
+        vm_power.start(here, (vm,))  # waits, and fails if the VM does not start
     return Plan.joined([installed, added])

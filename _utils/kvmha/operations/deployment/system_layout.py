@@ -7,13 +7,13 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.deployment import sls
-from kvmha.host import system_services
-from kvmha.observing.facts import system_host
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.leader import leader
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar.document import PLANNED
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.observing.readers import host
+from kvmha.operations.deployment import sls
+from kvmha.stack.host import services
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar.document import PLANNED
 
 
 def node_layout(
@@ -24,11 +24,11 @@ def node_layout(
         own = {"first": False, "held": False, "awaited": []}
         return own | {"states": sls.of_invalid_pillar(name) if name else {}}
     own_name, planned = spec.name_of_minion(opts["id"]), pillar.get(PLANNED, {})
-    awaited = system_host.disks_awaited(spec) if opts.get("test") else []
+    awaited = host.disks_awaited(spec) if opts.get("test") else []
     node = sls.Node(
         own_name,
         functools.cache(lambda: own_name == (planned.get("leader") or highstate_leader(spec))),
-        is_held=system_services.is_masked("pacemaker"),
+        is_held=services.is_masked("pacemaker"),
         awaits_disks=bool(awaited),
         due=planned.get("due"),
     )

@@ -8,45 +8,44 @@ from dataclasses import asdict, dataclass, field
 from typing import Any, cast
 
 from kvmha import __version__
-from kvmha.calls.system_node_calls import Minion, NodeContext, at_work, looks
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once, one_look
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import system as corosync
-from kvmha.deployment import cluster_plan, cluster_wide
-from kvmha.deployment.node_steps import DOMAIN, HAS_KEY, LIVE
-from kvmha.deployment.stages import steps
-from kvmha.deployment.steps import Step
-from kvmha.deployment.survey import Answer, answer_of
-from kvmha.disks.system_owners import given_up
-from kvmha.fencing import system_sbd, system_setup
-from kvmha.host.desired_packages import unavailable
-from kvmha.host.platforms import Platform
-from kvmha.host.system import unwritable
-from kvmha.host.system_homes import housed
-from kvmha.host.system_kernel import dlm_tcp_takes_links
-from kvmha.host.system_room import after_growth
-from kvmha.observing.facts import system_host
+from kvmha.jobs.salt_adapter.modules import is_refusal
+from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.observing.facts.aspects import USUAL, known
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.observing.facts.system import observe
-from kvmha.pillar import load_own
-from kvmha.pillar.document import own_document, with_locking
-from kvmha.pillar.system_salt import renew
-from kvmha.salt_adapter.modules import is_refusal
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.storage import system_platform
-from kvmha.storage.growth import system_layers
-from kvmha.storage.multipath import system_paths
-from kvmha.vms import system_leftovers
-from kvmha.vms.adopt import system_pending
-from kvmha.vms.domain import system_offers, system_vlans
-from kvmha.vms.domain.desired import find
-from kvmha.vms.domain.system import not_done
+from kvmha.observing.readers import host
+from kvmha.observing.readers.on_node import observe
+from kvmha.operations.deployment import cluster_plan, cluster_wide
+from kvmha.operations.deployment.survey import Answer, answer_of
+from kvmha.stack.corosync import corosync
+from kvmha.stack.disks.owners import given_up
+from kvmha.stack.fencing import sbd, setup
+from kvmha.stack.host.desired_packages import unavailable
+from kvmha.stack.host.homes import housed
+from kvmha.stack.host.host import unwritable
+from kvmha.stack.host.kernel import dlm_tcp_takes_links
+from kvmha.stack.host.platforms import Platform
+from kvmha.stack.host.room import after_growth
+from kvmha.stack.node_calls import Minion, NodeContext, at_work, looks
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import own_document, with_locking
+from kvmha.stack.pillar.system_salt import renew
+from kvmha.stack.stages.node_steps import DOMAIN, HAS_KEY, LIVE
+from kvmha.stack.stages.stages import steps
+from kvmha.stack.stages.steps import Step
+from kvmha.stack.storage import platform as storage_platform
+from kvmha.stack.storage.growth import layers as growth_layers
+from kvmha.stack.storage.multipath import paths
+from kvmha.stack.vms import leftovers, pending_adoption
+from kvmha.stack.vms.domain import system_offers, system_vlans
+from kvmha.stack.vms.domain.desired import find
+from kvmha.stack.vms.domain.system_definition import not_done
 
 _WRITTEN = ("/etc", "/etc/corosync", "/var/lib", "/var/lib/pacemaker", "/var/cache", "/tmp")
 
@@ -90,9 +89,9 @@ def _report(
     together = _or_error(lambda: salt["kvmha_cluster_wide.plan"](document)) if is_first else {}
     gone = missing_disks(cluster, facts) | cluster_wide.disks(together)
     frozen = cluster_plan.frozen(cluster, observed)
-    layers = [] if frozen else system_layers.observe(here.runner, cluster, foreseen=True)
+    layers = [] if frozen else growth_layers.observe(here.runner, cluster, foreseen=True)
     planner = StepPlanner(
-        salt, document, cluster, gone, frozen, system_layers.gains(cluster, layers)
+        salt, document, cluster, gone, frozen, growth_layers.gains(cluster, layers)
     )
     # The running VMs were compared with the pillar just now.
     are_current = (restarts := known(observed.restarts)) and not restarts.pending
@@ -108,7 +107,7 @@ def _report(
     kept, notes = on_storage(cluster, observed) if is_first and is_able and not frozen else ([], [])
     if is_first and is_able:
         kept = [*_unmanaged(here, document), *kept]
-        notes += [*system_platform.notes(platform, cluster), *corosync.misplaced_keys()]
+        notes += [*storage_platform.notes(platform, cluster), *corosync.misplaced_keys()]
         notes += [note for todo in plans for note in todo.get("advice", ())]
     if plans[0].get("changes"):  # the packages: they may bring a kernel
         notes += [f"{here.node}: {note}" for note in plans[0]["notes"]]
@@ -117,7 +116,7 @@ def _report(
         "code": fingerprint.fingerprint() if is_first else "",
         "busy": busy,
         "cluster_wide": together,
-        "sbd_setup": to_dict(system_setup.observe(cluster, platform.sbd_config)),
+        "sbd_setup": to_dict(setup.observe(cluster, platform.sbd_config)),
         "kept": kept,
         "layers": [asdict(layer) for layer in layers],
         "notes": notes,
@@ -156,23 +155,23 @@ def host_facts(
     runner: Runner, cluster: ClusterSpec, platform: Platform, minion: str
 ) -> dict[str, Any]:
     """Return the facts of this host on which a cluster depends, without looking into disks."""
-    lacking = unavailable(platform, cluster, system_platform.tolerated(platform, cluster))
+    lacking = unavailable(platform, cluster, storage_platform.tolerated(platform, cluster))
     over_links = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
     untagged = system_vlans.problems(runner, cluster, cluster.vms, minion)
     return {
         "platform": platform.name,
         "corosync": corosync.version(runner) or platform.corosync,
-        "sbd_runs": system_sbd.runs(runner),
+        "sbd_runs": sbd.runs(runner),
         "refused": [
             *map(str, lacking),
             *given_up(cluster),
             *unwritable(*_WRITTEN),
             *untagged,
-            *system_pending.problems(cluster),
+            *pending_adoption.problems(cluster),
         ],
         "tcp_over_links": not over_links or dlm_tcp_takes_links(runner),
-        **system_host.facts(cluster),
-        **system_paths.facts(runner, cluster),
+        **host.facts(cluster),
+        **paths.facts(runner, cluster),
     }
 
 
@@ -192,9 +191,7 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
             notes += not_done(cluster, vm, runs=bool(listed.get(vm.resource)))
             if listed and vm.resource not in listed and files.read(xml_path(cluster, vm)):
                 notes.append(f"{vm.name} reuses its existing disks in {cluster.folder_of(vm)}")
-    idle = (
-        path for path in system_leftovers.folders(cluster) if vm_resource(path.name) not in listed
-    )
+    idle = (path for path in leftovers.folders(cluster) if vm_resource(path.name) not in listed)
     return [f"folder:{folder}" for folder in idle], notes
 
 

@@ -13,49 +13,51 @@ from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.core.garbage import seldom_collected
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
-from kvmha.corosync.warnings import single_link
-from kvmha.deployment import cluster_plan, cluster_wide, kept, preview, running_vms
-from kvmha.deployment import preflight as deployment_preflight
-from kvmha.deployment import system_failover as failover
-from kvmha.deployment import system_installations as installations
-from kvmha.deployment import system_qdevice as qdevice
-from kvmha.deployment import system_reinstalled as reinstalled
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.deployment.decisions import Deployment, decide_anew, decisions
-from kvmha.deployment.due import due, everything
-from kvmha.deployment.node_steps import DOMAIN, MEMORY
-from kvmha.deployment.restarts import node_of
-from kvmha.deployment.stages import RESTART, rows, steps
-from kvmha.deployment.steps import MasterStep, NodeSls, Step
-from kvmha.deployment.survey import Answers, Survey
-from kvmha.jobs import absence, attendant
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs import system_silence as silence
-from kvmha.jobs.system_job import Job
-from kvmha.migration import system_joining as joining
-from kvmha.migration import system_master as migration
-from kvmha.migration.moves import moves
-from kvmha.migration.system_master_starts import failing_restarts
+from kvmha.jobs import absence, attendant, excuses, incidents, lock, silence
+from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.master_pillar import doubtful
+from kvmha.jobs.salt_adapter.modules import allowance
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Configuration, Tasks
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
 from kvmha.observing.problems.checks import problems
 from kvmha.observing.problems.grouping import by_node
 from kvmha.observing.problems.status import combined
-from kvmha.operations.cluster_key import system_master as cluster_key
-from kvmha.operations.cluster_wide import system_master as cluster_wide_master
-from kvmha.operations.fencing_change import system_master as fencing_change
-from kvmha.operations.filesystem_removal import system_master as filesystem_removal
-from kvmha.operations.node_removal import system_master as removal
-from kvmha.operations.rolling_restart import system_master as restart
-from kvmha.operations.storage_growth import system_master as growth
-from kvmha.salt_adapter.master_pillar import doubtful
-from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide_master
+from kvmha.operations.cluster.fencing_change import on_master as fencing_change
+from kvmha.operations.cluster.filesystem_removal import on_master as filesystem_removal
+from kvmha.operations.cluster.key import on_master as cluster_key
+from kvmha.operations.cluster.storage_growth import on_master as growth
+from kvmha.operations.deployment import (
+    cluster_plan,
+    cluster_wide,
+    kept,
+    preview,
+    running_vms,
+    system_failover,
+    system_installations,
+    system_qdevice,
+    system_reinstalled,
+    system_survey,
+)
+from kvmha.operations.deployment import preflight as deployment_preflight
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.operations.deployment.decisions import Deployment, decide_anew, decisions
+from kvmha.operations.deployment.due import due, everything
+from kvmha.operations.deployment.survey import Answers, Survey
+from kvmha.operations.host.removal import on_master as removal
+from kvmha.operations.host.rolling_restart import on_master as restart
+from kvmha.operations.vm.migration import joining_hosts
+from kvmha.operations.vm.migration import on_master as migration
+from kvmha.operations.vm.migration.moves import moves
+from kvmha.operations.vm.migration.starts import failing_restarts
+from kvmha.stack.corosync.warnings import single_link
+from kvmha.stack.host.desired_restarts import node_of
+from kvmha.stack.stages.node_steps import DOMAIN, MEMORY
+from kvmha.stack.stages.stages import RESTART, rows, steps
+from kvmha.stack.stages.steps import MasterStep, NodeSls, Step
 
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
 _MASTER = "master"  # who has what is done on the master
@@ -69,7 +71,7 @@ def plan(
     *,
     skip_dead: bool = False,
 ) -> dict[str, Any]:
-    """Return what a deployment would change, see ``kvmha.deployment.preview.of_plan``.
+    """Return what a deployment would change, see ``kvmha.operations.deployment.preview.of_plan``.
 
     ``allow`` is what the run would permit. Nodes get the master's modules; nothing else is changed.
     A dead host would rejoin without the changes, so only a preview may ``skip_dead``.
@@ -79,8 +81,8 @@ def plan(
     pillar, cluster = master.cluster(spec)
     decided = decide_anew(master.run, Deployment())
     master.run.out = ()
-    seen, unwanted = reinstalled.recognise(
-        master, cluster, preflight.observe(master, cluster, pillar)
+    seen, unwanted = system_reinstalled.recognise(
+        master, cluster, system_survey.observe(master, cluster, pillar)
     )
     cluster_key.refuse_other_key(master, cluster, seen.answers)
     listed, snapshot = steps(cluster), seen.snapshot
@@ -98,7 +100,7 @@ def plan(
         _excusing(job, {})
         return _continuation(job, rest, unready)
     fresh = [node for node, answer in seen.answers.items() if not answer.was_node]
-    unfit, awaited = joining.plan(master, spec, snapshot, fresh)
+    unfit, awaited = joining_hosts.plan(master, spec, snapshot, fresh)
     planned, obstacles = _after_cluster_wide(job, listed, seen.answers)
     leader = decided.leader = cluster_plan.chosen(planned)
     unknown = list(cluster_plan.unplanned(listed, planned))
@@ -131,7 +133,7 @@ def plan(
         if step.function != RESTART and (node == leader or not step.is_once)
         if answer.of(step).plan and answer.of(step).error is None
     ]
-    master.run.deferred = installations.deferred(master, cluster, snapshot)
+    master.run.deferred = system_installations.deferred(master, cluster, snapshot)
     decided.due = (
         due(cluster, parts, snapshot, leader, _recorded(planned))
         if leader and not (later or own.later or broken)
@@ -337,7 +339,7 @@ class _MasterSteps:
             case "kvmha.authkey_made":
                 part = self._keys(lambda: Plan.from_dict(cluster_key.plan(master, pillar)))
             case "kvmha_maintenance.qdevice_certified":
-                part = self._part(lambda: Plan.from_dict(qdevice.plan(master, pillar)))
+                part = self._part(lambda: Plan.from_dict(system_qdevice.plan(master, pillar)))
             case "kvmha_maintenance.changed_together":
                 part = self._part(lambda: Plan.from_dict(cluster_wide_master.plan(master)))
             case "kvmha.restarted":
@@ -353,7 +355,9 @@ class _MasterSteps:
             case "kvmha.migration_keys_known" if has_all:
                 part = self._keys(lambda: migration.of_answers(master, cluster, self.planned))
             case "kvmha.failover_proven":
-                proof = partial(failover.of_snapshot, master, cluster, snapshot, deploying=True)
+                proof = partial(
+                    system_failover.of_snapshot, master, cluster, snapshot, deploying=True
+                )
                 part = replace(self._part(proof), allow="resource_restart")
         return part
 

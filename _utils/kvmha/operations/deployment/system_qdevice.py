@@ -8,10 +8,10 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.unknown import Unknown
-from kvmha.deployment import system_qdevice_minion as minion
-from kvmha.jobs.system_nodes import SILENT, Nodes, is_silent
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.nodes import SILENT, Nodes, is_silent
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.deployment import system_qdevice_minion
 
 
 def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:
@@ -24,7 +24,7 @@ def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, 
     if not server:
         return Plan().to_dict()
     nodes = Nodes.of(master, pillar, cluster)
-    answers = nodes.try_each(master.in_service(cluster), minion.certificate)
+    answers = nodes.try_each(master.in_service(cluster), system_qdevice_minion.certificate)
     # A host without the packages cannot read a certificate, and needs one.
     held = {
         node: {} if isinstance(answer, Unknown) else answer
@@ -54,12 +54,16 @@ def apply(
     (pillar, cluster), todo = master.cluster(spec), Plan.from_dict(plan(master, spec))
     todo.refuse_stale(expect)
     nodes, server = Nodes.of(master, pillar, cluster), cluster.qdevice.minion
-    requests = nodes.ask_each([it for change in todo.changes for it in change.hits], minion.request)
-    signed = Nodes.by_id(master, [server]).ask(server, minion.sign, cluster.cluster.name, requests)
+    requests = nodes.ask_each(
+        [it for change in todo.changes for it in change.hits], system_qdevice_minion.request
+    )
+    signed = Nodes.by_id(master, [server]).ask(
+        server, system_qdevice_minion.sign, cluster.cluster.name, requests
+    )
     if missing := ", ".join(sorted(requests.keys() - signed.keys())):
         raise KvmhaError(f"qnetd server {server}: no certificate for {missing}", hint=DEPLOY)
     for node in requests:
-        nodes.ask(node, minion.install, signed[node])
+        nodes.ask(node, system_qdevice_minion.install, signed[node])
     return todo.to_dict()
 
 
@@ -67,8 +71,8 @@ def _authority(master: Master, cluster: ClusterSpec) -> str | Unknown:
     """Ask the server for its certificate. A plan can do without it, so the wait is short."""
     server, name = cluster.qdevice.minion, cluster.cluster.name
     nodes = replace(Nodes.by_id(master, [server]), patience=cluster.deadlines.check / 1000)
-    answer = nodes.try_each([server], minion.authority, name)[server]
+    answer = nodes.try_each([server], system_qdevice_minion.authority, name)[server]
     if isinstance(answer, Unknown) and answer != SILENT:  # no modules yet, or an old pillar
         master.sync_minions([server])
-        return nodes.try_each([server], minion.authority, name)[server]
+        return nodes.try_each([server], system_qdevice_minion.authority, name)[server]
     return answer

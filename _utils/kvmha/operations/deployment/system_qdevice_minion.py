@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core.errors import Refused
-from kvmha.corosync import system_qdevice as qdevice
-from kvmha.host import system_packages as packages
-from kvmha.spec.cluster import Deadlines
+from kvmha.model.cluster import Deadlines
+from kvmha.stack.corosync import qdevice
+from kvmha.stack.host import packages
+from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 
 
 @dataclass(frozen=True)

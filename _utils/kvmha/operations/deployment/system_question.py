@@ -6,11 +6,9 @@ from typing import Any
 
 from kvmha.core.disruption import Disruption
 from kvmha.core.errors import Refused
-from kvmha.deployment import preview, system_plan
-from kvmha.jobs import attendant
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs import system_lock as lock
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import attendant, excuses, lock
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.deployment import preview, system_plan
 
 
 def ask(

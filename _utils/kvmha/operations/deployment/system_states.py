@@ -7,15 +7,15 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.deployment import report
-from kvmha.deployment.decisions import decisions
-from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs.health import latest
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter import node_states
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.leader import seen_by
-from kvmha.pillar.document import PLANNED
-from kvmha.salt_adapter import node_states
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.deployment import report
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.stack.pillar.document import PLANNED
 
 
 def run_states(

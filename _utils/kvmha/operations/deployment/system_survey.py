@@ -6,24 +6,24 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from kvmha.calls.system_node_calls import SYNC
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.unknown import Unknown
-from kvmha.deployment.preflight import other_version
-from kvmha.deployment.survey import Answer, Survey
-from kvmha.jobs import system_gather
+from kvmha.jobs import gather
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.system_lock import wait_until_idle
-from kvmha.jobs.system_node_plan import survey
-from kvmha.jobs.system_nodes import SILENT, Nodes, Wait
+from kvmha.jobs.lock import wait_until_idle
+from kvmha.jobs.nodes import SILENT, Nodes, Wait
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.node_pillar import refuse_outdated
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.devices import paths
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pillar import load_own
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_pillar import refuse_outdated
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import paths
+from kvmha.operations.deployment.preflight import other_version
+from kvmha.operations.deployment.survey import Answer, Survey
+from kvmha.operations.deployment.system_node_plan import survey
+from kvmha.stack.node_calls import SYNC
+from kvmha.stack.pillar import load_own
 
 _Answers = Mapping[str, Answer | Unknown]
 _PING = 5.0  # seconds for an offline host to show that it is up
@@ -105,7 +105,7 @@ def _ask(
     alive = nodes.within(seconds).replies(offline, "test.ping", {})
     answers |= nodes.try_until(lambda _: {}, alive, survey, locking, only)
     answers = {name: _checked(cluster, answer) for name, answer in answers.items()}
-    system_gather.remember_absent(nodes, seen := _snapshot(nodes, answers), names)
+    gather.remember_absent(nodes, seen := _snapshot(nodes, answers), names)
     return Survey(
         {name: it for name, it in answers.items() if not isinstance(it, Unknown)},
         tuple(_failure(nodes, name, it) for name, it in answers.items() if isinstance(it, Unknown)),
@@ -145,4 +145,4 @@ def _failure(nodes: Nodes, name: str, why: Unknown) -> Problem:
 
 def _snapshot(nodes: Nodes, answers: _Answers) -> Snapshot:
     views = {name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()}
-    return system_gather.snapshot_of(nodes, views)
+    return gather.snapshot_of(nodes, views)

@@ -14,19 +14,18 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.names import is_vm_resource, vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.deployment.running_vms import under_tasks
-from kvmha.host.system_homes import housed
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.document import DesiredCib, parse
-from kvmha.resources import system as resources
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import system_lock as lock
-from kvmha.vms import system_names as names
-from kvmha.vms.domain.format import is_unfinished
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_disks import awaits_installer
-from kvmha.vms.system_folder import begun
-from kvmha.vms.tasks.record import busy, is_blocking
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.operations.deployment.running_vms import under_tasks
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import DesiredCib, parse
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.vms import lock, names
+from kvmha.stack.vms.domain.format import is_unfinished
+from kvmha.stack.vms.folders import begun
+from kvmha.stack.vms.tasks.record import busy, is_blocking
+from kvmha.stack.vms.vm_disks import awaits_installer
 
 _LOOK_SECONDS = 5.0
 

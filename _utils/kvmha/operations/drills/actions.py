@@ -8,11 +8,11 @@ from itertools import permutations
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync import quorum
-from kvmha.corosync.quorum import Before, Cut, Graph, Outcome, Rules
-from kvmha.drills.schema import EVERYWHERE, NETWORK_LOSS, Step, selector
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import EVERYWHERE, NETWORK_LOSS, Step, selector
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync.quorum import Before, Cut, Graph, Outcome, Rules
 
 CUTS, LOST, MAYBE, NOTHING = "cuts", "lost", "maybe lost", "nothing"
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills.record import Record
 from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.operations.drills.record import Record
 
 NO_ANSWER = "no response"  # reported for a node that is silent
 

@@ -11,23 +11,17 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync import quorum
-from kvmha.corosync.quorum import Outcome
-from kvmha.drills import actions, expectations, invariants, timing
-from kvmha.drills.actions import Action, Standing
-from kvmha.drills.backend import Backend, NoAnswer
-from kvmha.drills.expectations import Expectations, Setting
-from kvmha.drills.outcome import outcome_text
-from kvmha.drills.record import (
-    BROKEN,
-    NOT_PREDICTED,
-    Absence,
-    Record,
-    StepRecord,
-)
-from kvmha.drills.schema import ARRAY_HANG, EVERYWHERE, Step
+from kvmha.model.drills import ARRAY_HANG, EVERYWHERE, Step
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
+from kvmha.operations.drills import actions, expectations, invariants, timing
+from kvmha.operations.drills.actions import Action, Standing
+from kvmha.operations.drills.backend import Backend, NoAnswer
+from kvmha.operations.drills.expectations import Expectations, Setting
+from kvmha.operations.drills.outcome import outcome_text
+from kvmha.operations.drills.record import BROKEN, NOT_PREDICTED, Absence, Record, StepRecord
+from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync.quorum import Outcome
 
 _RESERVE = 60.0  # seconds beyond what is ahead, after which dead-man timers heal
 _REMINDER = 30.0  # seconds between two lines about what a step still waits for

@@ -6,12 +6,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from kvmha.core.unknown import Unknown
-from kvmha.corosync import quorum
-from kvmha.corosync.quorum import Outcome
-from kvmha.drills import guests, invariants, timing
-from kvmha.drills.actions import STORAGE_LOSS, Action
-from kvmha.drills.faults.kinds import block_disks
-from kvmha.drills.outcome import (
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import ABORT_MIGRATION, ARRAY_FAULTS, NETWORK_LOSS, Drill, Step
+from kvmha.observing.facts.aspects import Aspect, Host, Storage
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.timeline import BOTH
+from kvmha.operations.drills import guests, invariants, timing
+from kvmha.operations.drills.actions import STORAGE_LOSS, Action
+from kvmha.operations.drills.faults.kinds import block_disks
+from kvmha.operations.drills.outcome import (
     boots_in,
     down_in,
     is_forming,
@@ -23,16 +26,9 @@ from kvmha.drills.outcome import (
     storage_problems,
     unclean,
 )
-from kvmha.drills.record import AS_PREDICTED, NOT_PREDICTED
-from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_FAULTS, NETWORK_LOSS, Drill, Step
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Host,
-    Storage,
-)
-from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.facts.timeline import BOTH
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.drills.record import AS_PREDICTED, NOT_PREDICTED
+from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync.quorum import Outcome
 
 Verdict = tuple[str, tuple[str, ...]]
 

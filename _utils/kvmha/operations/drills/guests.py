@@ -6,14 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from kvmha.core.names import vm_resource
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Crm,
-    Hypervisor,
-    Qemu,
-)
+from kvmha.model.vms import Vm
+from kvmha.observing.facts.aspects import Aspect, Crm, Hypervisor, Qemu
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.vms.schema import Vm
 
 
 def running(snapshot: Snapshot, vm: str) -> tuple[str, ...]:

@@ -12,20 +12,15 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import combinations
 
-from kvmha.corosync.quorum import Rules, rules_of
-from kvmha.drills import guests
-from kvmha.drills.record import Breach
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Membership,
-    Serial,
-    known,
-)
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.observing.facts.aspects import Aspect, Membership, Serial, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.resources import migration_time
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.operations.drills import guests
+from kvmha.operations.drills.record import Breach
+from kvmha.stack.corosync.quorum import Rules, rules_of
+from kvmha.stack.resources import migration_time
 
 NAMES = (
     "at most one partition has quorum",

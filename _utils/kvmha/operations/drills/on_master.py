@@ -14,28 +14,26 @@ from kvmha.core.disruption import Disruption
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
-from kvmha.drills import actions, preflight, scenarios, system_node
-from kvmha.drills import system_records as drill_records
-from kvmha.drills.engine import Run
-from kvmha.drills.expectations import Setting
-from kvmha.drills.record import Record
-from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, Drill
-from kvmha.drills.system_salt import OverSalt, for_all
-from kvmha.jobs import attendant, system_gather
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_health import validate
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.jobs.system_runner import is_permitted
-from kvmha.migration.moves import NO_LABEL, restarting_vms
-from kvmha.migration.offers import Question
-from kvmha.migration.system_node import offer
+from kvmha.jobs import attendant, gather, lock
+from kvmha.jobs.health import validate
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.runner import is_permitted
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import ABORT_MIGRATION, ARRAY_HANG, Drill
 from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.facts.system import observe
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt.migration_default import needs_label
+from kvmha.observing.readers.on_node import observe
+from kvmha.operations.drills import actions, on_node, preflight, scenarios, system_records
+from kvmha.operations.drills.engine import Run
+from kvmha.operations.drills.expectations import Setting
+from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.system_salt import OverSalt, for_all
+from kvmha.operations.vm.migration.moves import NO_LABEL, restarting_vms
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.migration.on_node import offer
+from kvmha.stack.vms.libvirt.migration_default import needs_label
 
 _WATCHED = LOCAL | {Aspect.FILESYSTEMS, Aspect.SERIAL, Aspect.SBD_DISKS}
 
@@ -74,7 +72,7 @@ def run(
     spec: dict[str, Any] | None = None,
     allow: AllowanceLike = "",
 ) -> dict[str, Any]:
-    """Run the drill ``name``; return ``record`` (see ``kvmha.drills.record``), its ``path``.
+    """Run the drill ``name``; return ``record`` (see ``kvmha.operations.drills.record``), its ``path``.
 
     ``silent`` replaces ``deadlines.check``. ``allow`` is a limit, and never replaces ``confirm``.
     With ``test``, or after a refusal, nothing is touched: see ``plan`` and ``problems``.
@@ -99,7 +97,7 @@ def run(
     nodes = Nodes.of(master, pillar, cluster)
     if silent:
         nodes = replace(nodes, deadline=float(silent), patience=max(float(silent), nodes.patience))
-    snapshot = system_gather.observe_cluster(nodes, {*_WATCHED, Aspect.SETTINGS, Aspect.COMPARISON})
+    snapshot = gather.observe_cluster(nodes, {*_WATCHED, Aspect.SETTINGS, Aspect.COMPARISON})
     refused = preflight.refusals(
         setting,
         snapshot,
@@ -118,7 +116,7 @@ def run(
     for line in plan:
         master.progress(line)
     record = _run(nodes, setting)
-    path = str(drill_records.folder_of(master.opts["cachedir"]) / f"{record.id}.json")
+    path = str(system_records.folder_of(master.opts["cachedir"]) / f"{record.id}.json")
     return {
         "plan": plan,
         "problems": list(record.problems),
@@ -130,7 +128,7 @@ def run(
 def _run(nodes: Nodes, setting: Setting) -> Record:
     master = nodes.master
     record = _begun(master, setting.spec, setting.drill)
-    folder = drill_records.folder_of(master.opts["cachedir"])
+    folder = system_records.folder_of(master.opts["cachedir"])
     # From now on silence is expected, and a longer wait would blur the measured times.
     prompt = replace(nodes, patience=nodes.deadline)
     effects = OverSalt(
@@ -142,7 +140,7 @@ def _run(nodes: Nodes, setting: Setting) -> Record:
         clock=master.world.clock,
         pause=master.world.pause,
         say=master.progress,
-        keep=functools.partial(drill_records.write, folder),
+        keep=functools.partial(system_records.write, folder),
     )
     with signals.once(effects.say):
         return Run(setting, effects, record).run()
@@ -153,7 +151,7 @@ def _poll(nodes: Nodes, drill: Drill, *, disks_hang: bool = False) -> Snapshot:
     if any(step.fault == ABORT_MIGRATION for step in drill.steps):
         aspects |= {Aspect.SCHEDULE}  # a restart that has not begun yet
     answers = nodes.try_until(for_all, nodes.minions, observe, aspects, seconds=nodes.deadline)
-    return replace(system_gather.snapshot_of(nodes, answers), time=began)
+    return replace(gather.snapshot_of(nodes, answers), time=began)
 
 
 def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> Record:
@@ -209,7 +207,7 @@ def _impossible(nodes: Nodes, setting: Setting, snapshot: Snapshot) -> list[str]
             fault, names = (
                 (action.fault, [action.node]) if action.node else ("san_hang", setting.names)
             )
-            answers = nodes.try_each(names, system_node.check_fault, fault, action.arguments)
+            answers = nodes.try_each(names, on_node.check_fault, fault, action.arguments)
             problems += [
                 f"{n}: {it.reason}" for n, it in answers.items() if isinstance(it, Unknown)
             ]

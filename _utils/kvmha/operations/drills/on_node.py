@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
-from kvmha.drills.faults import system as faults
+from kvmha.operations.drills.faults import faults
+from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 
 
 @acts

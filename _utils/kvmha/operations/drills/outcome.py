@@ -6,13 +6,10 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import pairwise
 
 from kvmha.core.unknown import Unknown
-from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.drills import guests
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    known,
-)
+from kvmha.observing.facts.aspects import Aspect, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.operations.drills import guests
+from kvmha.stack.corosync.quorum import Outcome, Partition
 
 
 def matching(

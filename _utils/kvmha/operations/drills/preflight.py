@@ -9,25 +9,18 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.names import confirms
 from kvmha.core.plan import Action as ChangeAction
 from kvmha.core.plan import Change, Disruption, Plan
-from kvmha.corosync import quorum
-from kvmha.corosync.quorum import Outcome
-from kvmha.drills import actions, expectations, scenarios
-from kvmha.drills.actions import Action, Standing
-from kvmha.drills.expectations import Setting
-from kvmha.drills.outcome import outcome_text, partitions_text
-from kvmha.drills.schema import ARRAY_FAULTS, NETWORK_LOSS, Step
-from kvmha.drills.timing import RECOVERY
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Comparison,
-    Crm,
-    Membership,
-    SbdDisks,
-    Settings,
-)
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import ARRAY_FAULTS, NETWORK_LOSS, Step
+from kvmha.observing.facts.aspects import Aspect, Comparison, Crm, Membership, SbdDisks, Settings
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.settings import unsafe
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.drills import actions, expectations, scenarios
+from kvmha.operations.drills.actions import Action, Standing
+from kvmha.operations.drills.expectations import Setting
+from kvmha.operations.drills.outcome import outcome_text, partitions_text
+from kvmha.operations.drills.timing import RECOVERY
+from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync.quorum import Outcome
 
 FENCING_OFF = (
     "this drill disables fencing, so it stops all VMs and all storage first: pass fencing=off to "

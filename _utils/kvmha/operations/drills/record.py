@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from kvmha.corosync.quorum import Cut, Outcome
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
+from kvmha.stack.corosync.quorum import Cut, Outcome
 
 # Verdicts of a step.
 AS_PREDICTED, NOT_PREDICTED, BROKEN = "as predicted", "not predicted", "broken"

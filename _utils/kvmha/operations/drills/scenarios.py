@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kvmha.drills.schema import ABORT_MIGRATION, ARRAY_HANG, ARRAY_RETURN, NETWORK_LOSS, Drill, Step
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import ABORT_MIGRATION, ARRAY_HANG, ARRAY_RETURN, NETWORK_LOSS, Drill, Step
 
 _BASELINE = Step(name="baseline")
 _HEAL = Step(name="heal", heal=True)

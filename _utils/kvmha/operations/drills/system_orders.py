@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
+from kvmha.stack.node_calls import Minion, NodeContext, acts
 
 UNIT = "kvmha-drill-fencing"
 _STOP, _FENCING = "stop-all-resources", "stonith-enabled"

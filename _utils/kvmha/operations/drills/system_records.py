@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, of_system
-from kvmha.drills.record import Record
+from kvmha.operations.drills.record import Record
 
 
 def folder_of(cachedir: str) -> Path:

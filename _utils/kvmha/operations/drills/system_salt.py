@@ -6,14 +6,14 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.unknown import Unknown
-from kvmha.drills import system, system_node
-from kvmha.drills.backend import NO_ANSWER, NoAnswer
-from kvmha.drills.record import Record
-from kvmha.drills.schema import ARRAY_RETURN
-from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
+from kvmha.jobs.nodes import Nodes, Wait, is_silent
+from kvmha.model.drills import ARRAY_RETURN
 from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.operations.drills import on_node, system_orders
+from kvmha.operations.drills.backend import NO_ANSWER, NoAnswer
+from kvmha.operations.drills.record import Record
+from kvmha.stack.node_calls import NodeContext
 
 _JOINING = 180.0  # seconds from the end of faults until fencing: nodes have to have joined
 _MOVE = "migrate"  # done by Pacemaker, not by a fault on a node
@@ -40,7 +40,7 @@ class OverSalt:
 
     def arm(self, seconds: float) -> Mapping[str, str]:
         """Set the dead-man timers of every node: first faults end, then fencing comes back."""
-        arm, delay = system_node.arm_healing, max(seconds, 10.0)
+        arm, delay = on_node.arm_healing, max(seconds, 10.0)
         problems = _problems(self.nodes.try_until(for_all, self._all, arm, self.drill, delay))
         return (self._arm_orders(seconds) if self._suspended else {}) | problems
 
@@ -51,27 +51,29 @@ class OverSalt:
         if fault == _MOVE:
             vm = str(arguments["vm"])
             self._moved.add(vm)
-            return self._on_any(lambda one: self.nodes.try_each(one, system.move, vm, node))
-        answers = self.nodes.try_each([node], system_node.inject, self.drill, fault, arguments)
+            return self._on_any(lambda one: self.nodes.try_each(one, system_orders.move, vm, node))
+        answers = self.nodes.try_each([node], on_node.inject, self.drill, fault, arguments)
         if is_silent(answers[node]):
             raise NoAnswer
         return _problems(answers).get(node, "")
 
     def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
         """Make a fault on all nodes with one job, and wait for ``seconds`` at most."""
-        nodes, inject = replace(self.nodes, patience=seconds).within(seconds), system_node.inject
+        nodes, inject = replace(self.nodes, patience=seconds).within(seconds), on_node.inject
         return _problems(nodes.try_until(for_all, self._all, inject, self.drill, fault, {}))
 
     def heal(self) -> Mapping[str, str]:
         """Take the faults of this drill away, from all nodes."""
         if self._moved:
-            self._on_any(lambda one: self.nodes.try_each(one, system.clear, sorted(self._moved)))
+            self._on_any(
+                lambda one: self.nodes.try_each(one, system_orders.clear, sorted(self._moved))
+            )
         return self._heal(self._all)
 
     def in_force(self) -> list[str]:
         """Return the faults that nodes still have. The snapshot reports a silent node."""
         lines = []
-        for node, faults in self.nodes.try_until(for_all, self._all, system_node.in_force).items():
+        for node, faults in self.nodes.try_until(for_all, self._all, on_node.in_force).items():
             if not isinstance(faults, Unknown):
                 lines += [f"{node}: {fault} is still active" for fault in faults]
             elif not is_silent(faults):
@@ -81,33 +83,35 @@ class OverSalt:
     def stop_all(self, seconds: float) -> str:
         """Set the timers that undo it, then stop all resources."""
         self._suspended = True
-        return self._with_timers(seconds, system.stop_all)
+        return self._with_timers(seconds, system_orders.stop_all)
 
     def fencing_off(self, seconds: float) -> str:
         """Set the timers anew, then have nobody fenced."""
-        return self._with_timers(seconds, system.disable_fencing)
+        return self._with_timers(seconds, system_orders.disable_fencing)
 
     def resume(self) -> str:
         """Switch fencing on and let resources start; the timers stay where that failed."""
-        if why := self._on_any(lambda one: self.nodes.try_each(one, system.enable_fencing)):
+        if why := self._on_any(lambda one: self.nodes.try_each(one, system_orders.enable_fencing)):
             hint = f"salt NODE kvmha_drill_cluster.enable_fencing confirm={self.nodes.cluster}"
             return f"fencing may still be off: {why} (hint: {hint})"
-        self.nodes.try_until(for_all, self._all, system.disarm)
+        self.nodes.try_until(for_all, self._all, system_orders.disarm)
         return ""
 
     def forget(self, resources: Sequence[str]) -> str:
         """Have Pacemaker forget the failures of ``resources``."""
-        return self._on_any(lambda one: self.nodes.try_each(one, system.cleanup, resources))
+        return self._on_any(lambda one: self.nodes.try_each(one, system_orders.cleanup, resources))
 
     @property
     def _all(self) -> Collection[str]:
         return self.nodes.minions
 
     def _heal(self, names: Collection[str]) -> dict[str, str]:
-        return _problems(self.nodes.try_until(for_all, names, system_node.heal, self.drill))
+        return _problems(self.nodes.try_until(for_all, names, on_node.heal, self.drill))
 
     def _arm_orders(self, seconds: float) -> dict[str, str]:
-        return _problems(self.nodes.try_until(for_all, self._all, system.arm, seconds + _JOINING))
+        return _problems(
+            self.nodes.try_until(for_all, self._all, system_orders.arm, seconds + _JOINING)
+        )
 
     def _with_timers(self, seconds: float, order: Callable[[NodeContext], None]) -> str:
         if problems := self._arm_orders(seconds):

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from kvmha.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
-from kvmha.drills.record import Absence
-from kvmha.drills.schema import (
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import (
     ABORT_MIGRATION,
     ARRAY_FAULTS,
     ARRAY_HANG,
@@ -16,11 +16,11 @@ from kvmha.drills.schema import (
     Drill,
     Step,
 )
+from kvmha.model.vms import Vm
 from kvmha.observing.facts import timeline
 from kvmha.observing.facts.timeline import Sample
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.operations.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
+from kvmha.operations.drills.record import Absence
 
 _BUSY = 30  # seconds that a host which has much to do may need beside all timeouts
 # No node is lost: a monitor tells.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from kvmha.agents.embedded import SOURCES
+from kvmha.stack.agents.embedded import SOURCES
 
 _INCLUDE = re.compile(r"^source ([\w/-]+\.sh)\n", re.MULTILINE)
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
-from kvmha.agents import state
+from kvmha.stack.agents import state
 
 
 class Entry(NamedTuple):

@@ -18,17 +18,21 @@ from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.memo import once
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import desired, export, misplaced
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_cmap as corosync_cmap
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import format_tools as corosync_tools
-from kvmha.corosync import system_qdevice as qdevice
-from kvmha.corosync import system_started_with as started_with
-from kvmha.corosync import validate_version as corosync_version
-from kvmha.host import platforms
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import ClusterPart
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import ClusterPart
+from kvmha.stack.corosync import (
+    desired,
+    diff,
+    export,
+    format_cmap,
+    format_conf,
+    format_tools,
+    misplaced,
+    qdevice,
+    started_with,
+    validate_version,
+)
+from kvmha.stack.host import platforms
 
 CONF = Path("/etc/corosync/corosync.conf")
 AUTHKEY = Path("/etc/corosync/authkey")
@@ -52,8 +56,8 @@ def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
     content = text.removeprefix(saved_text.BOM) if text else _conf(path, read)
     if content is None:
         raise KvmhaError(f"there is no {path}", hint="specify the file with path=")
-    document = corosync_conf.parse(content)
-    if not corosync_conf.flatten(document):
+    document = format_conf.parse(content)
+    if not format_conf.flatten(document):
         raise KvmhaError(f"{'the text' if text else path} is empty", hint="specify another file")
     for note in misplaced.notes(document):  # the result is pillar data, and has no room for notes
         logging.getLogger(__name__).warning(note)
@@ -73,7 +77,7 @@ def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> Clus
     Raises InvalidInput for what that version cannot do.
     """
     installed = version(runner) or platforms.for_grains(grains).corosync
-    return corosync_version.fitted(spec, installed)
+    return validate_version.fitted(spec, installed)
 
 
 def plan_conf(
@@ -110,10 +114,10 @@ def apply_conf(
     if plan.disruption is not Disruption.RELOAD:
         files.write(path, text)
         return plan
-    if between := corosync_diff.without_moved_links(before or "", plan.changes):
+    if between := diff.without_moved_links(before or "", plan.changes):
         write_and_reload(runner, between, before, path)
-    has_device = bool(corosync_conf.at(corosync_conf.parse(text), "quorum.device"))
-    of_device = any(map(corosync_diff.is_of_device, plan.changes))
+    has_device = bool(format_conf.at(format_conf.parse(text), "quorum.device"))
+    of_device = any(map(diff.is_of_device, plan.changes))
     with qdevice.restarted(runner, is_wanted=has_device) if of_device else nullcontext():
         write_and_reload(runner, text, between or before, path)
     return plan
@@ -137,7 +141,7 @@ def write_and_reload(runner: Runner, text: str, before: str | None, path: Path =
 
 def is_switching(runner: Runner) -> bool:
     """Tell whether this node has a new key on its disk that corosync has not read."""
-    return SWITCHING in corosync_cmap.values(_map(runner, SWITCHING))
+    return SWITCHING in format_cmap.values(_map(runner, SWITCHING))
 
 
 def refuse_unsafe_reload(runner: Runner) -> None:
@@ -145,17 +149,17 @@ def refuse_unsafe_reload(runner: Runner) -> None:
 
     Every node takes part in a reload, and derives knet's ping timers from the token before it.
     """
-    marks = corosync_cmap.values(_map(runner, SWITCHING, corosync_cmap.NORMAL))
-    if corosync_cmap.NORMAL in marks:
+    marks = format_cmap.values(_map(runner, SWITCHING, format_cmap.NORMAL))
+    if format_cmap.NORMAL in marks:
         hint = "salt-run kvmha.network_work end=True, and repeat this three minutes later"
         raise Refused("corosync is not reloaded during announced network work", hint=hint)
     if SWITCHING in marks:
         raise Refused("a rotation of the corosync key was interrupted", hint=CONTINUE)
 
 
-def running(runner: Runner) -> corosync_conf.Section:
+def running(runner: Runner) -> format_conf.Section:
     """Return the corosync.conf that corosync runs with; an empty one where it does not run."""
-    return corosync_cmap.parse(_map(runner, *corosync_cmap.KEYS))
+    return format_cmap.parse(_map(runner, *format_cmap.KEYS))
 
 
 def _map(runner: Runner, *prefixes: str) -> str:
@@ -166,14 +170,14 @@ def _map(runner: Runner, *prefixes: str) -> str:
 
 def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None:
     """Refuse to take a vote or a link away, even for a moment, that the cluster depends on now."""
-    names = corosync_conf.node_names(files.read(path))
-    staying = set(names.values()) - {c.hits[0] for c in changes if corosync_diff.is_departure(c)}
-    now = quorum(runner, path) if any(map(corosync_diff.is_of_device, changes)) else None
+    names = format_conf.node_names(files.read(path))
+    staying = set(names.values()) - {c.hits[0] for c in changes if diff.is_departure(c)}
+    now = quorum(runner, path) if any(map(diff.is_of_device, changes)) else None
     if now and now.quorate and (away := ", ".join(sorted(staying - set(now.members)))):
         text = f"cannot change the qdevice while {away} is offline: the cluster could lose quorum"
         raise Refused(text, hint="bring all nodes online first")
-    if leaving := corosync_diff.links_leaving(changes):
-        links = corosync_tools.links(runner.run(["corosync-cfgtool", "-s"], ok=None).stdout, names)
+    if leaving := diff.links_leaving(changes):
+        links = format_tools.links(runner.run(["corosync-cfgtool", "-s"], ok=None).stdout, names)
         reached = {peer for _, peer, is_up in links if is_up}
         kept = {peer for number, peer, is_up in links if is_up and number not in leaving}
         if cut := ", ".join(sorted(reached - kept)):
@@ -184,7 +188,7 @@ def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None
 def _as_running(runner: Runner, changes: tuple[Change, ...]) -> tuple[Change, ...]:
     """Take the stop off values that were edited in the file alone: corosync has the right ones."""
     stops = [change for change in changes if change.disruption is Disruption.CLUSTER_STOP]
-    in_use = corosync_conf.flatten(running(runner)) if stops else {}
+    in_use = format_conf.flatten(running(runner)) if stops else {}
     return tuple(
         replace(change, disruption=Disruption.RELOAD)
         if change in stops
@@ -205,11 +209,11 @@ def _with_departures(runner: Runner, changes: tuple[Change, ...], path: Path) ->
 
     Not without quorum: a minority that drops the others from its list would get one.
     """
-    leaving = [change for change in changes if corosync_diff.is_departure(change)]
+    leaving = [change for change in changes if diff.is_departure(change)]
     now = quorum(runner, path) if leaving else None
     if not now or not now.quorate:
         return changes
-    down = set(corosync_conf.node_names(files.read(path)).values()) - set(now.members)
+    down = set(format_conf.node_names(files.read(path)).values()) - set(now.members)
     return tuple(
         replace(change, disruption=Disruption.RELOAD)
         if change in leaving and change.hits[0] in down
@@ -222,15 +226,15 @@ def _observe_conf(
     runner: Runner, spec: ClusterSpec | ClusterPart, path: Path, *, live: bool
 ) -> tuple[Plan, str, str | None]:
     text = _conf(path)
-    old = corosync_conf.parse(text) if text is not None else None
+    old = format_conf.parse(text) if text is not None else None
     new = desired.build(spec, old)
     notes = list(misplaced.notes(new))
     impact: tuple[str, ...] = ()
     if old is not None and live and spec.corosync.quorum.device.model:
         notes += desired.hold_sync_timeout(old, new, _self_fencing())
-    changes = corosync_diff.diff(old, new, running=False)
+    changes = diff.diff(old, new, running=False)
     if changes and old is not None and live and is_running(runner):
-        changes = _with_departures(runner, corosync_diff.diff(old, new, running=True), path)
+        changes = _with_departures(runner, diff.diff(old, new, running=True), path)
         changes = _as_running(runner, changes)
         _refuse_risks(runner, changes, path)
         worst = max(change.disruption for change in changes)
@@ -241,10 +245,10 @@ def _observe_conf(
             )
         elif worst is Disruption.CLUSTER_STOP:
             notes.append("takes effect when corosync is restarted on all nodes together")
-        if any(map(corosync_diff.is_of_device, changes)):
+        if any(map(diff.is_of_device, changes)):
             notes.append("corosync-qdevice is restarted: its votes are missing for a few seconds")
-    elif live and any(map(corosync_diff.leaves_2, changes)):
-        changes, impact = corosync_diff.with_upgrade(changes), (_UPGRADE,)
+    elif live and any(map(diff.leaves_2, changes)):
+        changes, impact = diff.with_upgrade(changes), (_UPGRADE,)
     elif live and _unread(path).exists() and is_running(runner):
         why = "an earlier run wrote the file but did not reload it"
         changes = (Change(Action.RUN, "corosync:reload", None, why, Disruption.RELOAD),)
@@ -253,7 +257,7 @@ def _observe_conf(
     plan = Plan(
         changes, sha256(text)[:16] if text is not None else "no file", tuple(notes), impact=impact
     )
-    return plan, corosync_conf.render(new), text
+    return plan, format_conf.render(new), text
 
 
 def unmanaged(spec: ClusterSpec, path: Path = CONF) -> tuple[str, ...]:
@@ -261,14 +265,14 @@ def unmanaged(spec: ClusterSpec, path: Path = CONF) -> tuple[str, ...]:
     text = _conf(path)
     if text is None or spec.unmanaged != "report":
         return ()
-    left = desired.unmanaged(spec, corosync_conf.parse(text))
-    return tuple(f"{corosync_conf.FILE}:{address}" for address in left)
+    left = desired.unmanaged(spec, format_conf.parse(text))
+    return tuple(f"{format_conf.FILE}:{address}" for address in left)
 
 
 def misplaced_keys(path: Path = CONF) -> list[str]:
     """Return a note for each key of corosync.conf that has no effect in its section."""
     try:
-        return list(misplaced.notes(corosync_conf.parse(_conf(path) or "")))
+        return list(misplaced.notes(format_conf.parse(_conf(path) or "")))
     except KvmhaError:  # the plan of corosync reports a file that cannot be read
         return []
 
@@ -291,7 +295,7 @@ def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.r
         raise KvmhaError(
             f"{path} cannot be read: {error.strerror}", hint="specify a readable file"
         ) from None
-    corosync_conf.refuse_encoding(text or "", str(path))
+    format_conf.refuse_encoding(text or "", str(path))
     if text and path != CONF and not _SECTION.search(text):
         raise KvmhaError(
             f"{path} is not a corosync.conf: it has no totem section", hint="specify another file"
@@ -305,7 +309,7 @@ def accepts(runner: Runner, text: str) -> None:
     The key is checked apart, since it may come later: a made-up one stands in for it. So does a
     folder for those of state and logs, which some packages leave to systemd to make at the start.
     """
-    document, is_old = corosync_conf.parse(text), version(runner) == 2
+    document, is_old = format_conf.parse(text), version(runner) == 2
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
         key = Path(folder, "authkey")
         files.write(key, bytes(128), mode=0o600)
@@ -313,7 +317,7 @@ def accepts(runner: Runner, text: str) -> None:
         if not is_old and not Path(_STATE).exists():
             system = document.section("system")
             system.set("state_dir", system.get("state_dir") or _STATE)
-        text = corosync_conf.render(document)
+        text = format_conf.render(document)
         for missing in (place for place in (_STATE, _LOGS) if not Path(place).exists()):
             text = text.replace(missing, folder)
         candidate = Path(folder, "corosync.conf")
@@ -341,13 +345,11 @@ def is_running(runner: Runner) -> bool:
     return done is not None and done.returncode == 0
 
 
-def quorum(runner: Runner, path: Path = CONF) -> corosync_tools.Quorum | None:
+def quorum(runner: Runner, path: Path = CONF) -> format_tools.Quorum | None:
     """Return votes and members as corosync here counts them; None where it does not run."""
     done = runner.attempt(["corosync-quorumtool", "-s"])
     return (
-        corosync_tools.quorum(done.stdout, corosync_conf.node_names(files.read(path)))
-        if done
-        else None
+        format_tools.quorum(done.stdout, format_conf.node_names(files.read(path))) if done else None
     )
 
 
@@ -377,7 +379,7 @@ def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
         "votes": votes.votes,
         "expected_votes": votes.expected_votes,
         "members": list(votes.members),
-        "links": corosync_tools.states(links.stdout) if links else {},
+        "links": format_tools.states(links.stdout) if links else {},
     }
 
 

@@ -17,7 +17,7 @@ import functools
 import re
 
 from kvmha.core.plan import Action, Disruption
-from kvmha.corosync.keys import every_option
+from kvmha.stack.corosync.keys import every_option
 
 # Of these each node follows its own: while some run with the old value they are one cluster all
 # the same. votequorum.c sends none of them to the others.

@@ -8,14 +8,14 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.format_conf import Entry, Section
-from kvmha.corosync.keys import Option, lists, options, scalar, written
-from kvmha.corosync.schema import Corosync
-from kvmha.corosync.schema_totem import LinkInterface, RingNode
-from kvmha.spec.cluster import ClusterSpec, Node
-from kvmha.spec.part import ClusterPart
-from kvmha.spec.timeouts import SYNC_TIMEOUT
+from kvmha.model.cluster import ClusterSpec, Node
+from kvmha.model.corosync import Corosync
+from kvmha.model.corosync.totem import LinkInterface, RingNode
+from kvmha.model.part import ClusterPart
+from kvmha.model.timeouts import SYNC_TIMEOUT
+from kvmha.stack.corosync import format_conf
+from kvmha.stack.corosync.format_conf import Entry, Section
+from kvmha.stack.corosync.keys import Option, lists, options, scalar, written
 
 # What the corosync.conf of a distribution's package sets. Nobody chose it, so it is not reported.
 _PACKAGED = {
@@ -66,7 +66,7 @@ def hold_sync_timeout(old: Section, new: Section, watchdog: int) -> tuple[str, .
 def unmanaged(spec: ClusterSpec | ClusterPart, observed: Section) -> tuple[str, ...]:
     """Return the addresses of what is in ``observed``, but neither in the pillar nor packaged."""
     builder = _build(spec, observed)
-    entries = corosync_conf.walk(builder.document, {})
+    entries = format_conf.walk(builder.document, {})
     foreign = (
         address
         for address, entry in entries
@@ -110,7 +110,7 @@ class _Builder:
         """Take over the value at ``path`` as it stands, or ``default`` when there is none."""
         values = [
             entry.value
-            for at, _, entry in corosync_conf.entries(self.document, lists(Corosync))
+            for at, _, entry in format_conf.entries(self.document, lists(Corosync))
             if at == path
         ]
         self.set(path, values[-1] if values else default)
@@ -141,13 +141,13 @@ class _Builder:
     def _put(
         self, section: Section, path: str, value: str | None, repeated: frozenset[str]
     ) -> None:
-        entry = corosync_conf.put(section, path, value, repeated)
+        entry = format_conf.put(section, path, value, repeated)
         if entry:
             self._owned.add(id(entry))
 
     def _fill_each(self, section: Section, option: Option, items: Sequence[Any]) -> None:
         """Fill the section of each item: the one that stands for it already, or a new one."""
-        left = corosync_conf.at(section, option.path)
+        left = format_conf.at(section, option.path)
         *parents, name = option.path.split(".")
         for item in items:
             desired = Section(name)
@@ -176,12 +176,12 @@ def _unnumbered(builder: _Builder, section: Section, item: Any) -> Any:
 
 def _find_mate(candidates: list[Section], desired: Section, path: str) -> Section | None:
     if path == "nodelist.node":
-        return corosync_conf.same_node(candidates, desired)
+        return format_conf.same_node(candidates, desired)
     if path == "member":
         path = "totem.interface.member"
-    label = corosync_conf.identity(path, desired)
+    label = format_conf.identity(path, desired)
     mates = (
-        candidate for candidate in candidates if corosync_conf.identity(path, candidate) == label
+        candidate for candidate in candidates if format_conf.identity(path, candidate) == label
     )
     return next(mates, None)
 
@@ -239,7 +239,7 @@ def implied(document: Section, *, is_old: bool) -> dict[str, str]:
 
 def _keep_spelling(builder: _Builder, spec: ClusterSpec, observed: Section) -> None:
     """Undo what only spells out what ``observed`` means already: defaults, names and addresses."""
-    was, now = corosync_conf.flatten(observed), corosync_conf.flatten(builder.document)
+    was, now = format_conf.flatten(observed), format_conf.flatten(builder.document)
     defaults = implied(observed, is_old=not spec.corosync.knet)
     silent = {f"totem.{key}": value for key, value in defaults.items()}
     silent |= {"quorum.two_node": "0", "logging.to_syslog": "yes", "logging.timestamp": "on"}
@@ -248,8 +248,8 @@ def _keep_spelling(builder: _Builder, spec: ClusterSpec, observed: Section) -> N
             builder.set(path, None)
         elif path not in now and was.get(path) == "none":
             builder.set(path, "none")
-    for node in corosync_conf.nodes(builder.document):
-        if old := corosync_conf.same_node(corosync_conf.nodes(observed), node):
+    for node in format_conf.nodes(builder.document):
+        if old := format_conf.same_node(format_conf.nodes(observed), node):
             names = [key for key in _RINGS if re.fullmatch(r"[^:]*[a-z][^:]*", old.get(key) or "")]
             for key in ("name", *filter(node.get, names)):
                 node.set(key, old.get(key))
@@ -280,23 +280,23 @@ def _has_two_votes(document: Section, spec: ClusterSpec) -> bool:
     """
     device = spec.corosync.quorum.device.model
     if not device and spec.unmanaged != "remove":
-        devices = corosync_conf.at(document, "quorum.device")
+        devices = format_conf.at(document, "quorum.device")
         device = next((model for section in devices if (model := section.get("model"))), None)
-    votes = [node.get("quorum_votes") or "1" for node in corosync_conf.nodes(document)]
+    votes = [node.get("quorum_votes") or "1" for node in format_conf.nodes(document)]
     return not device and votes == ["1", "1"]
 
 
 def _nodelist(builder: _Builder, nodes: Sequence[Node]) -> None:
     """Make the nodelist that of ``nodes``, in their order; what else a node says stays."""
     document = builder.document
-    left = corosync_conf.nodes(document)
+    left = format_conf.nodes(document)
     nodelist = document.section("nodelist")
     for part in document.sections("nodelist"):
         for section in part.sections("node"):
             part.drop(section)
     for node in nodes:
         desired = _node(node)
-        section = corosync_conf.same_node(left, desired) or Section("node")
+        section = format_conf.same_node(left, desired) or Section("node")
         left = [other for other in left if other is not section]
         for key in (*_RINGS, "name", "nodeid"):
             section.set(key, desired.get(key))
@@ -307,7 +307,7 @@ def _nodelist(builder: _Builder, nodes: Sequence[Node]) -> None:
 def _extend_nodes(builder: _Builder, extras: Sequence[RingNode]) -> None:
     """Add to the nodes what ``corosync.nodelist`` says beside their names."""
     for extra in extras:
-        for section in corosync_conf.nodes(builder.document):
+        for section in format_conf.nodes(builder.document):
             if section.get("name") == extra.name:
                 builder.fill(section, extra)
 

@@ -10,8 +10,8 @@ from itertools import product
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.secrets import HIDDEN
 from kvmha.core.values import canonical
-from kvmha.corosync import cost as corosync_cost
-from kvmha.corosync.format_conf import (
+from kvmha.stack.corosync import cost as corosync_cost
+from kvmha.stack.corosync.format_conf import (
     FILE,
     Section,
     flatten,

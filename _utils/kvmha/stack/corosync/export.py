@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.format_conf import FILE, Entry, Section
-from kvmha.corosync.keys import lists, options, pillar_value
-from kvmha.corosync.schema import CorosyncPart
-from kvmha.schema.fields import class_of
+from kvmha.model.corosync import CorosyncPart
+from kvmha.model.schema.fields import class_of
+from kvmha.stack.corosync import format_conf
+from kvmha.stack.corosync.format_conf import FILE, Entry, Section
+from kvmha.stack.corosync.keys import lists, options, pillar_value
 
 
 def export(document: Section) -> dict[str, Any]:
@@ -37,7 +37,7 @@ class _Exporter:
         settings: dict[str, Any] = {}
         for option in options(scope):
             if inner := class_of(option.meta):
-                sections = corosync_conf.at(section, option.path)
+                sections = format_conf.at(section, option.path)
                 items = [self.scope(subsection, inner) for subsection in sections]
                 if items:
                     _set_at(settings, option.place, items)
@@ -58,7 +58,7 @@ class _Exporter:
         """Return the values of a scope by their paths."""
         known = {option.path for option in options(scope) if not option.free}
         last: dict[str, Entry] = {}
-        for path, _, entry in corosync_conf.entries(section, lists(scope)):
+        for path, _, entry in format_conf.entries(section, lists(scope)):
             earlier = last.get(path)
             differs = earlier is not None and earlier.value != entry.value
             if path == "totem.key" and scope is CorosyncPart:

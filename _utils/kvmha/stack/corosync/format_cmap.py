@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 
 from kvmha.core import limits
-from kvmha.corosync.format_conf import Entry, Section
+from kvmha.stack.corosync.format_conf import Entry, Section
 
 # What corosync.conf says of the membership and of the daemon itself.
 KEYS = ("totem.", "nodelist.", "quorum.", "system.")

@@ -16,9 +16,9 @@ from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
-from kvmha.corosync.schema import CorosyncPart
-from kvmha.schema import kinds
-from kvmha.schema.fields import Meta, class_of
+from kvmha.model.corosync import CorosyncPart
+from kvmha.model.schema import kinds
+from kvmha.model.schema.fields import Meta, class_of
 
 # corosync counts these in seconds, all other durations in milliseconds.
 _SECONDS = frozenset({"totem.knet_pmtud_interval", "resources.watchdog_timeout"})

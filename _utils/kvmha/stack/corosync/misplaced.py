@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvmha.corosync.format_conf import FILE, Section, entries
-from kvmha.corosync.keys import every_option
+from kvmha.stack.corosync.format_conf import FILE, Section, entries
+from kvmha.stack.corosync.keys import every_option
 
 _KNOWN = tuple(path for path, meta in every_option() if meta.kind != "scalars")
 _OWN_KEYS = "logging.logger"  # of corosync 1: it shares names with logging

@@ -11,10 +11,10 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.desired import implied
-from kvmha.corosync.system import AUTHKEY, is_running, sha256
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import format_conf
+from kvmha.stack.corosync.corosync import AUTHKEY, is_running, sha256
+from kvmha.stack.corosync.desired import implied
 
 MADE_ON_MASTER = "provided by the master during the run"
 
@@ -73,14 +73,14 @@ def key_in_use(spec: ClusterSpec, path: Path = AUTHKEY) -> str:
     The key of a package's example, of another cluster or of unencrypted links does not count.
     """
     try:
-        document = corosync_conf.parse(files.read(path.with_name("corosync.conf")) or "")
+        document = format_conf.parse(files.read(path.with_name("corosync.conf")) or "")
         key = path.read_bytes()
     except (KvmhaError, OSError):  # the plans of both files report why
         return ""
     totem, defaults = document.section("totem"), implied(document, is_old=not spec.corosync.knet)
     crypto = {totem.get(name) or defaults[name] for name in ("crypto_cipher", "crypto_hash")}
     is_ours = totem.get("cluster_name") in (spec.cluster.name, *spec.cluster.former_names)
-    is_used = is_ours and crypto != {"none"} and not corosync_conf.is_placeholder(document)
+    is_used = is_ours and crypto != {"none"} and not format_conf.is_placeholder(document)
     return fingerprint(key) if key and is_used else ""
 
 
@@ -112,4 +112,4 @@ def fingerprint(key: bytes) -> str:
 
 def _is_placeholder(authkey: Path) -> bool:
     text = files.read(authkey.with_name("corosync.conf"))
-    return text is not None and corosync_conf.is_placeholder(corosync_conf.parse(text))
+    return text is not None and format_conf.is_placeholder(format_conf.parse(text))

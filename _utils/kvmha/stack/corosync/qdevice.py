@@ -17,7 +17,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.host import system_services as services
+from kvmha.stack.host import services
 
 UNIT, SERVER = "corosync-qdevice", "corosync-qnetd"
 _RUNS = Path("/run/corosync-qdevice")  # exists while the service does

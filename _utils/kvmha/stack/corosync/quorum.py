@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import combinations, product
 
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
 
 Members = frozenset[str]
 Cut = tuple[str, str]  # two nodes between which no packet passes

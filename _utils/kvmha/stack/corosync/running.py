@@ -10,13 +10,9 @@ from kvmha.core import files
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import desired
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync.quorum import rules_of
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import corosync, desired, diff, format_conf, node_key
+from kvmha.stack.corosync.quorum import rules_of
 
 # What the map of corosync 2 and 3 spells as the file does.
 _COMPARED = re.compile(r"corosync\.conf:(totem\.(token|consensus)|nodelist\.node\[.*|quorum\.\w+)")
@@ -28,18 +24,18 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
     Nothing while corosync.conf has changes to come: they bring their own reload.
     """
     text, running = files.read(corosync.CONF), corosync.running(runner)
-    written = corosync_conf.parse(text or "")
-    if not running.items or corosync_diff.diff(written, desired.build(spec, written), running=True):
+    written = format_conf.parse(text or "")
+    if not running.items or diff.diff(written, desired.build(spec, written), running=True):
         return Plan()
     changes = [
         replace(change, address=f"running:{change.address}")
-        for change in corosync_diff.diff(running, written, running=True)
+        for change in diff.diff(running, written, running=True)
         if change.disruption is Disruption.RELOAD and _COMPARED.fullmatch(change.address)
     ]
     return Plan((*changes, *_votes(runner, spec, written)))
 
 
-def _votes(runner: Runner, spec: ClusterSpec, written: corosync_conf.Section) -> Iterator[Change]:
+def _votes(runner: Runner, spec: ClusterSpec, written: format_conf.Section) -> Iterator[Change]:
     """Yield what ``corosync-quorumtool -e`` has changed, once all nodes are back.
 
     Before that it may be what gives the others their quorum.
@@ -47,7 +43,7 @@ def _votes(runner: Runner, spec: ClusterSpec, written: corosync_conf.Section) ->
     now, wanted = corosync.quorum(runner), rules_of(spec).expected
     # With these, corosync counts otherwise than the pillar.
     others = ("quorum.device", "quorum.expected_votes", "quorum.allow_downscale", "quorum_votes")
-    if any(key in address for address in corosync_conf.flatten(written) for key in others):
+    if any(key in address for address in format_conf.flatten(written) for key in others):
         return
     if now and len(now.members) == len(spec.nodes) and now.expected_votes != wanted:
         address = "running:corosync:expected_votes"

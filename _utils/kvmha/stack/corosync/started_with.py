@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
-from kvmha.host.system_processes import link, name, processes
+from kvmha.stack.host.processes import link, name, processes
 
 _DAEMON = "pacemakerd"
 

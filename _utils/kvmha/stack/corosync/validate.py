@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration, is_file_name
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated, repeated_in
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import repeated, repeated_in
+from kvmha.model.rules import rule
 
 _NAME_LIMIT = 15
 _LINK_LIMIT = {"knet": 8, "udpu": 2, "udp": 2}

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.corosync.keys import repeats, unwritable
-from kvmha.corosync.quorum import votes_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import repeated
+from kvmha.model.rules import rule
+from kvmha.stack.corosync.keys import repeats, unwritable
+from kvmha.stack.corosync.quorum import votes_of
 
 _QUORUM = "corosync.quorum"
 _DEVICE = "corosync.quorum.device"

@@ -12,9 +12,9 @@ import dataclasses
 from collections.abc import Iterator
 
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.corosync.validate import links_suit_transport
-from kvmha.corosync.validate_quorum import words_suit_the_transport
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync.validate import links_suit_transport
+from kvmha.stack.corosync.validate_quorum import words_suit_the_transport
 
 _PLACE = "corosync.transport"
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.corosync.quorum import votes_of
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync.quorum import votes_of
 
 
 def single_link(spec: ClusterSpec) -> Iterator[Problem]:

@@ -26,13 +26,8 @@ from kvmha.core.errors import KvmhaError, StalePlan, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
-from kvmha.disks import format_layout as disk_layout
-from kvmha.disks import format_sbd, samples
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_openers as openers
-from kvmha.disks import system_stack as stack
-from kvmha.disks.samples import PAGE
+from kvmha.stack.disks import disk_io, format_layout, format_sbd, identity, openers, samples, stack
+from kvmha.stack.disks.samples import PAGE
 
 NOTE_PREFIX = b"kvmha: "
 _USED_SINCE = "data written after an interrupted run"
@@ -69,7 +64,7 @@ def probe(runner: Runner, path: str) -> tuple[Signature, ...]:
     Asks wipefs, which knows filesystems, RAID, LVM and partition tables, and lists all of
     them where blkid gives up at two; looks itself for an SBD header, which wipefs does not
     know. Where both find nothing, bytes other than zero in any of the places of
-    ``kvmha.disks.samples`` are content: that of a partition whose table is gone, or unknown data.
+    ``kvmha.stack.disks.samples`` are content: that of a partition whose table is gone, or unknown data.
     A note of ours (``read_note``) is no content. With one, unknown data is what that run left only
     while the first page is blank: any other use of a disk writes there. Else it is called by
     another name, so that nobody takes it for the rest of a run. Changes nothing.
@@ -103,7 +98,7 @@ def read_sbd(path: str) -> tuple[format_sbd.Header | None, dict[str, str]]:
 def stamp(path: str, *more: tuple[int, bytes]) -> str:
     """Return twelve digits that stand for the identity of ``path`` and for what it carries.
 
-    They come from the places of ``kvmha.disks.samples``. A note of ours counts as zeros. With
+    They come from the places of ``kvmha.stack.disks.samples``. A note of ours counts as zeros. With
     ``more``, bytes by their offset, the stamp is that of the disk once they are written.
     """
     disk_io.require(path)
@@ -328,9 +323,9 @@ def _samples(path: str, *more: tuple[int, bytes]) -> Iterator[tuple[int, bytes]]
         yield from zip((offset for offset, _ in places), contents, strict=True)
 
 
-def _places(path: str, reader: disk_layout.Reader) -> Iterator[tuple[int, int]]:
+def _places(path: str, reader: format_layout.Reader) -> Iterator[tuple[int, int]]:
     whole = disk_io.size(path)
-    return samples.places(whole, disk_layout.edges(reader, whole))
+    return samples.places(whole, format_layout.edges(reader, whole))
 
 
 def _with(data: bytes, at: int, written: bytes) -> bytes:

@@ -14,8 +14,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from kvmha.core.errors import KvmhaError
-from kvmha.disks import system_identity as identity
-from kvmha.disks.samples import PAGE
+from kvmha.stack.disks import identity
+from kvmha.stack.disks.samples import PAGE
 
 
 def require(path: str) -> None:

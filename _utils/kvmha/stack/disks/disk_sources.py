@@ -15,14 +15,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.schema.fields import fields_of
-from kvmha.schema.xml_codec import fragment
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import pool_volumes
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.domain.schema_disks import DiskSource, DomainDisk
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.domain import Domain
+from kvmha.model.domain.disks import DiskSource, DomainDisk
+from kvmha.model.schema.fields import fields_of
+from kvmha.model.schema.xml_codec import fragment
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.model.volumes import pool_volumes
 
 _MEDIA = ("cdrom", "floppy")
 _PREFIX = {"virtio": "vd", "scsi": "sd", "sata": "sd", "ide": "hd"}

@@ -6,9 +6,8 @@ import os
 import stat
 from pathlib import Path
 
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_stack as stack
-from kvmha.host import system_processes as processes
+from kvmha.stack.disks import identity, stack
+from kvmha.stack.host import processes
 
 # They watch every disk and let go of one by themselves.
 _WATCHERS = {"multipathd", "systemd-udevd", "(udev-worker)"}

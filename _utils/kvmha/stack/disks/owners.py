@@ -16,15 +16,13 @@ from typing import NamedTuple
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.memo import once_per_look
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_openers as openers
-from kvmha.disks.sources import Source, sources
-from kvmha.disks.sources import key as name_key
-from kvmha.disks.validate_owners import SHARE, claimed
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.storage_part import HasStorage
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage_part import HasStorage
+from kvmha.model.vms import Vm
+from kvmha.stack.disks import blockdev, identity, openers
+from kvmha.stack.disks.disk_sources import Source, sources
+from kvmha.stack.disks.disk_sources import key as name_key
+from kvmha.stack.disks.validate_owners import SHARE, claimed
 
 _SYSFS = Path("/sys/dev/block")
 Keys = frozenset[str]

@@ -9,12 +9,10 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_scsi as scsi
-from kvmha.disks.sources import device_sizes
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import storage_disks
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.devices import storage_disks
+from kvmha.stack.disks import disk_io, identity, scsi
+from kvmha.stack.disks.disk_sources import device_sizes
 
 _USABLE = ("", "running", "live")  # the state of a path: without one, of SCSI, of NVMe
 _CHECK_PATHS = "check that all paths are up: multipath -ll"

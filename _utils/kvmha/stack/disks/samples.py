@@ -8,7 +8,7 @@ about 22 MiB in 280 places, eight at a time: 0.1 s on flash, under a second on r
   which is at 1 MiB nearly everywhere;
 * the last MiB: the second partition table, and what MD, ZFS and LVM keep there;
 * where ext4 and Btrfs keep copies of their superblock, with and without a partition table;
-* the edges of what lies on the disk: ``kvmha.disks.format_layout``;
+* the edges of what lies on the disk: ``kvmha.stack.disks.format_layout``;
 * 256 places of 64 KiB, spread evenly. A disk up to 16 MiB is read as a whole.
 """
 
@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.values import MIB
-from kvmha.disks import format_layout as disk_layout
+from kvmha.stack.disks import format_layout
 
 PAGE = 4096
 SPREAD, WIDTH = 256, 64 * 1024
@@ -39,7 +39,7 @@ def places(size: int, edges: Iterable[int] = ()) -> Iterator[tuple[int, int]]:
     for copy in _COPIES:
         for start in (copy * MIB, copy * MIB + _FIRST_PARTITION):
             ranges.append((start, start + WIDTH))
-    ranges += [(edge, edge + disk_layout.WIDTH) for edge in edges]
+    ranges += [(edge, edge + format_layout.WIDTH) for edge in edges]
     done = 0
     for start, end in sorted(ranges):
         first, last = max(start // PAGE * PAGE, done), min(-(-end // PAGE) * PAGE, size)

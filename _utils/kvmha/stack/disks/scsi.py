@@ -9,7 +9,7 @@ import struct
 from contextlib import suppress
 
 from kvmha.core.errors import KvmhaError
-from kvmha.disks import system_io as disk_io
+from kvmha.stack.disks import disk_io
 
 _SG_IO, _FROM_DEVICE, _INFO_CHECK = 0x2285, -3, 1  # scsi/sg.h
 # struct sg_io_hdr: interface, direction, lengths and addresses, timeout, status, info.

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.settings_file import split_lines
-from kvmha.disks import system_identity as identity
-from kvmha.host.format_fstab import unescape
+from kvmha.stack.disks import identity
+from kvmha.stack.host.format_fstab import unescape
 
 _SYSFS = Path("/sys/dev/block")
 

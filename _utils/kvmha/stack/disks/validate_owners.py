@@ -1,7 +1,7 @@
 """Rules for whose a disk is: they hold for each way in which the pillar can say a disk of a VM.
 
 What only a host can see, one disk under two names, is judged there by the same list of disks:
-``kvmha.disks.system_owners``.
+``kvmha.stack.disks.owners``.
 """
 
 from __future__ import annotations
@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.disks.sources import Source, key, sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import filesystem_devices, sbd_devices, volume_group_devices
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import filesystem_devices, sbd_devices, volume_group_devices
+from kvmha.model.rules import rule
+from kvmha.stack.disks.disk_sources import Source, key, sources
 
 SHARE = "to share a disk between VMs, set shareable: true or readonly: true for it in"
 _HINT = f"{SHARE} domain.devices.disks of each VM"

@@ -8,8 +8,8 @@ from enum import Enum, auto
 from itertools import combinations
 
 from kvmha.core.errors import Refused
-from kvmha.fencing.schema import SBD
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import SBD
 
 Disks = tuple[str, ...]
 _MANUAL = "docs/how-to/fencing.md#change-the-sbd-disks"

@@ -11,13 +11,13 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan, differences
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import boolean, whole_seconds
-from kvmha.disks.format_sbd import Header
-from kvmha.disks.format_sbd import Timeouts as OnDisk
-from kvmha.fencing import desired_watchdog as watchdog
-from kvmha.fencing.schema import DEGRADED
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import DEGRADED
+from kvmha.stack.disks.format_sbd import Header
+from kvmha.stack.disks.format_sbd import Timeouts as OnDisk
+from kvmha.stack.fencing import desired_watchdog as watchdog
+from kvmha.stack.host import format_sysconfig as sysconfig
 
 DROPIN = "/etc/systemd/system/sbd.service.d/kvmha.conf"
 MODULES_FILE = "/etc/modules-load.d/kvmha-watchdog.conf"

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 
 from kvmha.core.errors import KvmhaError
-from kvmha.fencing.schema import Sbd
+from kvmha.model.fencing import Sbd
 
 BY_DRIVER = "/dev/watchdog-by-driver/"
 RULE_FILE = "/etc/udev/rules.d/60-kvmha-watchdog.rules"

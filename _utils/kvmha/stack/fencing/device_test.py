@@ -10,10 +10,10 @@ from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import scrubbed
-from kvmha.pacemaker.cib.document import DesiredCib, view
-from kvmha.pacemaker.cib.merge import merge
-from kvmha.resources.fencing import resource_id
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pacemaker.cib.document import DesiredCib, view
+from kvmha.stack.pacemaker.cib.merge import merge
+from kvmha.stack.resources.fencing import resource_id
 
 HINT = "correct fencing.devices or the device itself; fencing was not changed"
 _SECONDS = 60  # as for the start of its resource

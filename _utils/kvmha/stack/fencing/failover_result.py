@@ -9,12 +9,12 @@ from contextlib import suppress
 from dataclasses import MISSING, asdict, dataclass, field, fields, is_dataclass
 from typing import Any
 
-from kvmha.compat.schema_first_release import as_it_was_read
 from kvmha.core import serialize
 from kvmha.core.errors import Problem
 from kvmha.core.secrets import without_secrets
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.first_release import as_it_was_read
 
 
 @dataclass(frozen=True)

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import Any
 
 from kvmha.core.runner import Result, Runner
-from kvmha.fencing import format_stonith_admin as stonith_admin
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.system import NOT_CONNECTED, NOT_RUNNING_HERE
+from kvmha.stack.fencing import format_stonith_admin
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.pacemaker import NOT_CONNECTED, NOT_RUNNING_HERE
 
 WATCHDOG = "watchdog"  # Pacemaker's own device: it waits until a node's watchdog has fired
 
@@ -60,4 +60,4 @@ def _given_up(runner: Runner) -> set[str]:
 
 
 def _listed(done: Result) -> list[str]:
-    return stonith_admin.devices(done.stdout) if done.returncode == 0 else []
+    return format_stonith_admin.devices(done.stdout) if done.returncode == 0 else []

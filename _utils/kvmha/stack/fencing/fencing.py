@@ -11,14 +11,12 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.fencing import system_fencer as fencers
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing.schema import LOST, SBD
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources.transition import consequences
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import LOST, SBD
+from kvmha.stack.fencing import fencer, sbd
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources.transition import consequences, simulation
 
 
 def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
@@ -29,7 +27,7 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
     it]}; ``history`` (newest first, as crm_mon tells it).
     """
     names = [node.name for node in spec.nodes]
-    answers = fencers.answers(runner, names)
+    answers = fencer.answers(runner, names)
     devices = {
         name: {"registered": name in answers["devices"], "error": answers["devices"].get(name, "")}
         for name in dict.fromkeys((*_expected_devices(spec), *answers["devices"]))
@@ -65,7 +63,7 @@ def _expected_devices(spec: ClusterSpec) -> list[str]:
     names = [f"fencing-{device.name}" for device in spec.fencing.devices]
     if spec.fencing.disks:
         names.insert(0, f"fencing-{SBD}")
-    return [*names, *([fencers.WATCHDOG] if spec.fencing.diskless else [])]
+    return [*names, *([fencer.WATCHDOG] if spec.fencing.diskless else [])]
 
 
 def preview(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str, Any]:
@@ -121,7 +119,7 @@ def test(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str, A
         raise KvmhaError(f"{node} was not fenced:\n{lines}", hint="fix these problems first")
     known = len(_events(pacemaker.status(runner), node))
     began = time.monotonic()
-    fencers.fence(runner, node, spec.deadlines.failover // 1000)
+    fencer.fence(runner, node, spec.deadlines.failover // 1000)
     fenced = time.monotonic()
     events = _events(pacemaker.status(runner), node)
     if len(events) <= known:

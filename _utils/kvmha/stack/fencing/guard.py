@@ -5,13 +5,13 @@ from __future__ import annotations
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.fencing.disk_change import refuse_as_found
-from kvmha.fencing.system_device_test import HINT, try_changed
-from kvmha.fencing.system_setup import observe
-from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.pacemaker.cib.document import DesiredCib, view
-from kvmha.pacemaker.system_cib import require_cib
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.fencing.desired_disk_change import refuse_as_found
+from kvmha.stack.fencing.device_test import HINT, try_changed
+from kvmha.stack.fencing.setup import observe
+from kvmha.stack.pacemaker.cib import watchdog_wait
+from kvmha.stack.pacemaker.cib.document import DesiredCib, view
+from kvmha.stack.pacemaker.live_cib import require_cib
 
 
 def refuse_other_disks(spec: ClusterSpec, config: str) -> None:

@@ -12,20 +12,12 @@ from kvmha.core import consent, files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import format_sbd
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_openers as openers
-from kvmha.disks import system_owners as disk_owners
-from kvmha.fencing import desired_sbd, desired_watchdog
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing import system_watchdog_wait as watchdog_wait
-from kvmha.fencing.schema import LOST
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_services as services
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import LOST
+from kvmha.stack.disks import blockdev, disk_io, format_sbd, openers, owners
+from kvmha.stack.fencing import desired_sbd, desired_watchdog, watchdog, watchdog_wait
+from kvmha.stack.host import host, kernel, services
 
 _ROOT = Path("/")
 
@@ -131,7 +123,7 @@ def plan_devices(
     Raises KvmhaError when a disk cannot be read, unless sbd runs here and can do without it.
     ``taken`` are the disks that this run has for itself: those are read, not their names.
     """
-    disk_owners.refuse_doubled(spec, *spec.fencing.disks)
+    owners.refuse_doubled(spec, *spec.fencing.disks)
     observed = _observe_devices(runner, spec, taken or {})
     asked = any(disk.header or disk.error for disk in observed.values())
     running = asked and runs(runner)

@@ -10,18 +10,17 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
-from kvmha.corosync import system_started_with as started_with
-from kvmha.fencing import desired_sbd
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing.desired_sbd import DISKS, disks_in
-from kvmha.fencing.disk_change import Disks, SbdSetup
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.host import system as host
-from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.pacemaker.cib.document import SBD_BRIDGE, view
-from kvmha.resources.fencing import DISK_PARAMS, SBD_ID
-from kvmha.resources.overlay import flatten
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import started_with
+from kvmha.stack.fencing import desired_sbd, sbd
+from kvmha.stack.fencing.desired_disk_change import Disks, SbdSetup
+from kvmha.stack.fencing.desired_sbd import DISKS, disks_in
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker.cib import watchdog_wait
+from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE, view
+from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
+from kvmha.stack.resources.overlay import flatten
 
 
 def watched() -> Disks | None:

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import boolean, duration, whole_seconds
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.rules.objects import Objects, value_of
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated, sbd_devices
-from kvmha.spec.rules import objects_rule, rule
-from kvmha.storage.schema import SHARED
+from kvmha.model import timeouts
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import repeated, sbd_devices
+from kvmha.model.rules import objects_rule, rule
+from kvmha.model.storage import SHARED
+from kvmha.stack.resources.rules.objects import Objects, value_of
 
 _WATCHDOG_LEAST = 5_000
 _WATCHDOG_MOST = 600_000
@@ -168,7 +168,7 @@ def fencing_is_enabled(objects: Objects) -> Iterator[Problem]:
 def fencing_has_time(spec: ClusterSpec) -> Iterator[Problem]:
     """Require a ``stonith-timeout`` at least as long as fencing takes.
 
-    Source: ``kvmha.spec.timeouts``, which follows `crm cluster health sbd`.
+    Source: ``kvmha.model.timeouts``, which follows `crm cluster health sbd`.
     """
     derived = timeouts.derive(spec)
     least = duration(derived.stonith_timeout)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.fencing.schema import SBD
-from kvmha.resources.overlay import flatten
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated, repeated_in
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import SBD
+from kvmha.model.rule_helpers import repeated, repeated_in
+from kvmha.model.rules import rule
+from kvmha.stack.resources.overlay import flatten
 
 _DEVICES = "fencing.devices"
 # What keys of ours say; and what would make a device fence whom it likes.

@@ -8,13 +8,12 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import system_started_with as started_with
-from kvmha.fencing import desired_watchdog
-from kvmha.fencing.desired_sbd import WATCHDOG
-from kvmha.fencing.desired_watchdog import module_name
-from kvmha.fencing.schema import Sbd
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_processes as processes
+from kvmha.model.fencing import Sbd
+from kvmha.stack.corosync import started_with
+from kvmha.stack.fencing import desired_watchdog
+from kvmha.stack.fencing.desired_sbd import WATCHDOG
+from kvmha.stack.fencing.desired_watchdog import module_name
+from kvmha.stack.host import kernel, processes
 
 _ROOT = Path("/")
 # modprobe.d(5): a file in an earlier folder hides those of its name in later ones.

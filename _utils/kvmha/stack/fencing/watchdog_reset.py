@@ -10,13 +10,11 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import whole_seconds
-from kvmha.fencing import desired_watchdog
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing.system_sbd import up
-from kvmha.host import system as host
-from kvmha.host import system_services as services
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_processes as vm_processes
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.fencing import desired_watchdog, watchdog
+from kvmha.stack.fencing.sbd import up
+from kvmha.stack.host import host, services
+from kvmha.stack.vms import processes as vm_processes
 
 _SERVICES = ("corosync", "pacemaker", "sbd")
 

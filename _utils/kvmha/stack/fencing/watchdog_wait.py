@@ -6,14 +6,14 @@ from pathlib import Path
 
 from kvmha.core.runner import Runner
 from kvmha.core.values import whole_seconds
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.watchdog_wait import NAME, seconds
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.resources import desired as resources_desired
-from kvmha.resources import system as resources
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.watchdog_wait import NAME, seconds
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
 
 # What Pacemaker starts with. cibadmin writes it with its checksum, and as Pacemaker's own user.
 STOPPED = "var/lib/pacemaker/cib/cib.xml"

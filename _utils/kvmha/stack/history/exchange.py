@@ -8,12 +8,12 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from kvmha.agents.state import HISTORY_NOTICE
 from kvmha.core import records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.history.system_store import Batch, Store
-from kvmha.pacemaker import format_attrd as attrd
+from kvmha.stack.agents.state import HISTORY_NOTICE
+from kvmha.stack.history.store import Batch, Store
+from kvmha.stack.pacemaker import format_attrd as attrd
 
 _ATTRIBUTE = ("attrd_updater", "--name", HISTORY_NOTICE)
 _LINES = 256  # in an offer

@@ -13,7 +13,7 @@ from fnmatch import fnmatchcase
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import age, milliseconds, utc
-from kvmha.history.entry import (
+from kvmha.stack.history.entry import (
     BEGUN,
     COMMAND,
     CONVERTED,

@@ -17,9 +17,9 @@ from typing import TypeVar
 from kvmha.core import files, printable
 from kvmha.core.errors import shown_urls
 from kvmha.core.in_parallel import at_once
-from kvmha.history import caller
-from kvmha.history.entry import BEGUN, DONE, FAILED, INTERRUPTED, Entry
-from kvmha.history.system_store import ROOT, Store
+from kvmha.stack.history import caller
+from kvmha.stack.history.entry import BEGUN, DONE, FAILED, INTERRUPTED, Entry
+from kvmha.stack.history.store import ROOT, Store
 
 log = logging.getLogger(__name__)
 

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
-from kvmha.history.entry import BEGUN, KILLED, Entry, merged, worth_keeping
+from kvmha.stack.history.entry import BEGUN, KILLED, Entry, merged, worth_keeping
 
 ROOT = Path("/")
 FOLDER = "/var/lib/kvmha/history"

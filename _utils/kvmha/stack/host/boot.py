@@ -9,9 +9,9 @@ from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system_run_folder
-from kvmha.host.desired_boot import FILES, HINT, HOLD, MOUNT, PROGRAM, PURPOSE, REASON, UNITS
-from kvmha.host.system_services import UNIT_FOLDER
+from kvmha.stack.host import run_folder
+from kvmha.stack.host.desired_boot import FILES, HINT, HOLD, MOUNT, PROGRAM, PURPOSE, REASON, UNITS
+from kvmha.stack.host.services import UNIT_FOLDER
 
 _ROOT = Path("/")
 
@@ -27,7 +27,7 @@ def plan(root: Path = _ROOT) -> Plan:
 
 def install(runner: Runner, root: Path = _ROOT) -> None:
     """Mount the tmpfs, and enable the units for the next boot. Starts and stops nothing."""
-    system_run_folder.mount(runner, root)  # first, or systemd could mount an empty one
+    run_folder.mount(runner, root)  # first, or systemd could mount an empty one
     for path, text in FILES.items():
         files.write(files.below(root, path), text, mode=0o755 if path == PROGRAM else 0o644)
     runner.run(["systemctl", "enable", *UNITS, MOUNT])  # also reads all units anew

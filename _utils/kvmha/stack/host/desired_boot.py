@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.agents.scripts import script
-from kvmha.agents.state import RUN
+from kvmha.stack.agents.scripts import script
+from kvmha.stack.agents.state import RUN
 
 PROGRAM = "/usr/local/sbin/kvmha-boot"
 UNITS = ("kvmha-boot.service", "kvmha-san.service")

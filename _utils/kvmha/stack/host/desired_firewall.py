@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from lxml import etree
 
 from kvmha.core.plan import Change, Plan
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
 
 POLICY = "kvmha"
 FILE = f"/etc/firewalld/policies/{POLICY}.xml"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.host.platforms import Platform
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import SHARED, Filesystem
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Seed
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import SHARED, Filesystem
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Seed
+from kvmha.stack.host.platforms import Platform
 
 # Fence agents that are in the package of another one (fence-agents.spec.in).
 _AGENTS_TOGETHER = {

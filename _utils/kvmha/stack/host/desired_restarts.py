@@ -11,14 +11,13 @@ from dataclasses import replace
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.corosync import cost as corosync_cost
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import quorum
-from kvmha.corosync.format_cmap import KEYS
-from kvmha.corosync.format_conf import FILE, Section
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import cost as corosync_cost
+from kvmha.stack.corosync import diff, quorum
+from kvmha.stack.corosync.format_cmap import KEYS
+from kvmha.stack.corosync.format_conf import FILE, Section
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.pacemaker.cib import watchdog_wait
 
 STOP = Disruption.CLUSTER_STOP
 COMMAND = "salt-run kvmha.deploy allow=cluster_stop"
@@ -55,7 +54,7 @@ def _differs(timeout: int, desired: int) -> bool:
 
 def of_corosync(running: Section, desired: Section) -> Iterator[Change]:
     """Yield what ``desired`` says and the ``running`` corosync would read at its start only."""
-    for change in corosync_diff.diff(running, desired, running=bool(running.items)):
+    for change in diff.diff(running, desired, running=bool(running.items)):
         is_mapped = change.address.removeprefix(f"{FILE}:").startswith(KEYS)
         if is_mapped and change.disruption is STOP and change.action is not Action.DELETE:
             yield replace(change, address=f"running:{change.address}")

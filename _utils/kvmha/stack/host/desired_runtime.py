@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 FOLDER = "/var/lib/kvmha/runtime"
 LIBRARY, LAUNCHER = f"{FOLDER}/library.zip", f"{FOLDER}/launch"
-COMMAND, COMMAND_MODULE = "/usr/local/sbin/kvmha", "kvmha.command.system_main"
-_ENTRY = "kvmha.command.system_entry"
+COMMAND, COMMAND_MODULE = "/usr/local/sbin/kvmha", "kvmha.unattended.command.main"
+_ENTRY = "kvmha.unattended.command.entry"
 # /var may be noexec. Under SELinux, systemd runs env as unconfined_service_t, a shell as initrc_t.
 LAUNCH = f"/usr/bin/env /bin/sh {LAUNCHER}"
 RESET = ".service.reset"  # ends the address of the change that clears a timer's failed run

@@ -10,7 +10,7 @@ from kvmha.core import records
 from kvmha.core.plan import Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import duration
-from kvmha.host.desired_runtime import LAUNCH, Service
+from kvmha.stack.host.desired_runtime import LAUNCH, Service
 
 _OURS = "# Managed by kvmha.\n"
 

@@ -8,8 +8,8 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import desired_firewall
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import desired_firewall
 
 PROGRAM = Path("/usr/bin/firewall-cmd")
 # firewall-cmd(1), EXIT CODES. Without a system bus there is no firewalld either.

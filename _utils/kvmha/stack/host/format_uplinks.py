@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from kvmha.pacemaker import format_attrd as attrd
+from kvmha.stack.pacemaker import format_attrd as attrd
 
 _FAULT = re.compile(r",(down|member|tap)=([^,=]+)(?:=([^,]+))?")
 WATCH = "uplink-watch"

@@ -14,9 +14,9 @@ from pathlib import Path
 from kvmha.core import files, limits
 from kvmha.core.in_parallel import at_once
 from kvmha.core.memo import once_per_look
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host
 
 _CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="([^"]*)/([^"/]+)/\2\.xml"')
 _ANY_CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="(/[^"]*\.xml)"')

@@ -11,10 +11,8 @@ from pathlib import Path
 from kvmha.core import files, limits, marked_block, secrets, values
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Change, Plan
-from kvmha.host import format_fstab as fstab
-from kvmha.host import format_hosts
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import format_fstab, format_hosts, format_sysconfig
 
 HOSTS = "/etc/hosts"
 CIB = "/var/lib/pacemaker/cib/cib.xml"
@@ -81,7 +79,7 @@ def has_address(address: str) -> bool:
 @once_per_look
 def mounts() -> dict[str, dict[str, str]]:
     """Return mount point -> ``device`` and ``type``."""
-    return fstab.mounts(files.read("/proc/self/mounts") or "")
+    return format_fstab.mounts(files.read("/proc/self/mounts") or "")
 
 
 def type_at(point: str) -> str:
@@ -91,7 +89,7 @@ def type_at(point: str) -> str:
 
 def has_one_label(point: str) -> bool:
     """Return True if the mount at ``point`` gives all its files one SELinux label, for good."""
-    options = fstab.options(files.read("/proc/self/mounts") or "", point)
+    options = format_fstab.options(files.read("/proc/self/mounts") or "", point)
     return any(option.startswith("context=") for option in options)
 
 
@@ -107,7 +105,7 @@ def write_settings(config: str, changes: Sequence[Change], root: Path) -> None:
     """Make those of ``changes`` that are for the sysconfig file ``config``."""
     path = files.below(root, config)
     text = files.read(path) or ""
-    if (new := sysconfig.edit(text, config, changes)) != text:
+    if (new := format_sysconfig.edit(text, config, changes)) != text:
         files.write(path, new)
 
 

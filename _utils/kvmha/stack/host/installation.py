@@ -7,9 +7,7 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_packages as packages
-from kvmha.host import system_zypper as zypper
+from kvmha.stack.host import kernel, packages, zypper
 
 
 def plan(needed: Iterable[str], present: Collection[str], modules: list[str]) -> Plan:

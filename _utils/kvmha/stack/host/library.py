@@ -14,7 +14,7 @@ from pathlib import Path
 
 from kvmha.core import files, fingerprint
 
-_MAIN = "from kvmha.host.system_launch import main\nmain()\n"
+_MAIN = "from kvmha.unattended.launch import main\nmain()\n"
 # PEP 552: not compared with its source. Another version of Python compiles the source instead.
 _BYTECODE = MAGIC_NUMBER + b"\1" + bytes(11)
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.host import system as host
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import room
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import room
 
 
 def counted() -> room.Room:

@@ -244,7 +244,7 @@ RHEL_9 = Platform(
 
 
 class Release(NamedTuple):
-    """The releases of ``system`` from ``first`` on, up to the next one in RELEASES."""
+    """The releases of ``host`` from ``first`` on, up to the next one in RELEASES."""
 
     name: str
     system: str

@@ -7,14 +7,13 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.plan import Change
 from kvmha.core.runner import Runner
-from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_started_with as started_with
-from kvmha.deployment import restarts
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing.desired_sbd import WATCHDOG
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import corosync, started_with
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.fencing import watchdog
+from kvmha.stack.fencing.desired_sbd import WATCHDOG
+from kvmha.stack.host import desired_restarts
 
 
 def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tuple[Change, ...]:
@@ -27,6 +26,6 @@ def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tu
     text = files.read(root / corosync.CONF.relative_to("/"))
     desired = corosync_desired.build(spec, corosync_conf.parse(text) if text is not None else None)
     return (
-        *restarts.of_sbd(spec, environment, timeout, device),
-        *restarts.of_corosync(corosync.running(runner), desired),
+        *desired_restarts.of_sbd(spec, environment, timeout, device),
+        *desired_restarts.of_corosync(corosync.running(runner), desired),
     )

@@ -6,11 +6,11 @@ import os
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.agents.state import RUN
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
-from kvmha.host.desired_boot import MOUNT_OPTIONS
+from kvmha.stack.agents.state import RUN
+from kvmha.stack.host.desired_boot import MOUNT_OPTIONS
 
 _Versions = dict[Path, tuple[int, int]]  # by relative path: time and size
 _FOLDER = (0, -1)

@@ -13,10 +13,8 @@ from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import fingerprint
-from kvmha.host import desired_runtime as desired
-from kvmha.host import system_library as library
-from kvmha.host import system_services as services
-from kvmha.host.desired_runtime import COMMAND, FOLDER, LAUNCHER, LIBRARY, Service
+from kvmha.stack.host import desired_runtime, library, services
+from kvmha.stack.host.desired_runtime import COMMAND, FOLDER, LAUNCHER, LIBRARY, Service
 
 _LABELS = {
     LIBRARY: "kvmha's code, for the services that run without Salt",
@@ -39,14 +37,16 @@ def plan(runner: Runner, service: Service, root: Path) -> Plan:
     ]
     unit = f"{service.name}.service"
     is_permanent = unit == service.unit
-    (state,) = services.properties(runner, [unit], desired.PROPERTIES)
-    fault = desired.fault(state, time.monotonic(), is_permanent=is_permanent)
+    (state,) = services.properties(runner, [unit], desired_runtime.PROPERTIES)
+    fault = desired_runtime.fault(state, time.monotonic(), is_permanent=is_permanent)
     if changes or files.read(_receipt(service.name, root)) != _digest() or (fault and is_permanent):
         text = "check that it starts without Salt, and run it with this code"
         changes.append(Change(Action.RUN, f"service:{unit}.check", None, text))
     elif fault:
         text = "check that it starts, and clear its failed run"
-        changes.append(Change(Action.RUN, f"service:{service.name}{desired.RESET}", None, text))
+        changes.append(
+            Change(Action.RUN, f"service:{service.name}{desired_runtime.RESET}", None, text)
+        )
     return Plan(tuple(changes), _digest())
 
 
@@ -110,7 +110,7 @@ def _outdated(root: Path) -> list[str]:
 def _scripts() -> dict[str, str]:
     """Salt may add the folder of its extra packages to the path itself, so that is passed on."""
     folders = (Path(import_module(name).__path__[0]).parent.resolve() for name in ("lxml", "yaml"))
-    return desired.scripts(sys.executable, sorted(set(map(str, folders))))
+    return desired_runtime.scripts(sys.executable, sorted(set(map(str, folders))))
 
 
 def _receipt(name: str, root: Path) -> Path:

@@ -10,7 +10,7 @@ from kvmha.core import values
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.host.system_processes import link
+from kvmha.stack.host.processes import link
 
 _STATES = "Id,LoadState,ActiveState,UnitFileState"
 UNIT_FOLDER = "/etc/systemd/system"

@@ -10,13 +10,12 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system_runtime as runtime
-from kvmha.host import system_services as services
-from kvmha.host.desired_timer import Settings, Timer
-from kvmha.host.system_homes import housed
-from kvmha.schema.form_yaml import merge
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.reader import normalized, read_cluster
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.reader import normalized, read_cluster
+from kvmha.model.schema.form_yaml import merge
+from kvmha.stack.host import runtime, services
+from kvmha.stack.host.desired_timer import Settings, Timer
+from kvmha.stack.host.homes import housed
 
 S = TypeVar("S", bound=Settings)
 

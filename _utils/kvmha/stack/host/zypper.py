@@ -18,7 +18,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
-from kvmha.host.system_packages import channels_hint, holder, managed_by
+from kvmha.stack.host.packages import channels_hint, holder, managed_by
 
 TRANSACTIONAL = "/usr/sbin/transactional-update"
 LOCKS = "/etc/zypp/locks"

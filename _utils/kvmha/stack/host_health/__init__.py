@@ -1,1 +1,1 @@
-"""A sick host says so, takes no new VM, keeps those that run, and mends itself. See ADR 86."""
+"""A sick host says so, takes no new VM, and keeps those that run. See ADR 86."""

@@ -10,13 +10,12 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.host import system_services as services
-from kvmha.host.system_processes import name, processes
-from kvmha.host_health.verdict import HELPERS, Fault, Kind
-from kvmha.vms.libvirt import format_conf
-from kvmha.vms.libvirt import system_rpc as rpc
-from kvmha.vms.libvirt.desired import QEMU_CONF
-from kvmha.vms.libvirt.system_daemons import in_use
+from kvmha.stack.host import services
+from kvmha.stack.host.processes import name, processes
+from kvmha.stack.host_health.verdict import HELPERS, Fault, Kind
+from kvmha.stack.vms.libvirt import format_conf, rpc
+from kvmha.stack.vms.libvirt.daemons import in_use
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF
 
 log = logging.getLogger(__name__)
 

@@ -8,10 +8,10 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from kvmha.agents.state import RUN
 from kvmha.core import files
 from kvmha.core.values import MIB
-from kvmha.host_health.verdict import Fault
+from kvmha.stack.agents.state import RUN
+from kvmha.stack.host_health.verdict import Fault
 
 _FOLDERS = ("/var/lib", "/var/log", "/var/cache", "/tmp", "/run", RUN)  # / may be immutable
 _FULL_BYTES, _FULL_SHARE = 32 * MIB, 0.97  # both must be passed

@@ -5,10 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.host_health import system_daemons as daemons
-from kvmha.host_health import system_disks as disks
-from kvmha.host_health import system_marks as marks
-from kvmha.host_health.verdict import Fault
+from kvmha.stack.host_health import daemons, disks, marks
+from kvmha.stack.host_health.verdict import Fault
 
 
 def present_faults(root: Path, seconds: float) -> tuple[str, ...]:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.agents.state import NO_STARTS, RUN, SICK
 from kvmha.core import files
 from kvmha.core.names import VM_PREFIX
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.agents.state import NO_STARTS, RUN, SICK
+from kvmha.stack.pacemaker.format_crm_mon import ClusterState
 
 FOLDER = f"{RUN}/host"
 _NO_MATCH = 105

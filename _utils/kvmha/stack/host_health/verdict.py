@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
-from kvmha.agents.state import SICK
-from kvmha.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.agents.state import SICK
+from kvmha.stack.pacemaker.format_crm_mon import ClusterState
 
 # A late daemon is ``slow`` if it computes or answers in part, and ``blocked`` if it waits for I/O.
 Kind = Literal["disk", "leases", "dead", "hung", "slow", "blocked"]

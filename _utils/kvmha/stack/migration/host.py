@@ -17,17 +17,13 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
-from kvmha.host import system as host
-from kvmha.migration.offers import (
-    Fit,
-    HostCpu,
-    Tpm,
-)
-from kvmha.vms.domain import needs as domain_needs
-from kvmha.vms.domain.needs import DEFAULT_PAGE, Cpu, Needs
-from kvmha.vms.firmware.system import swtpm_id
-from kvmha.vms.libvirt import migration_blockers as blockers
-from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
+from kvmha.stack.host import host
+from kvmha.stack.migration.offers import Fit, HostCpu, Tpm
+from kvmha.stack.vms.domain import needs as domain_needs
+from kvmha.stack.vms.domain.needs import DEFAULT_PAGE, Cpu, Needs
+from kvmha.stack.vms.firmware.firmware import swtpm_id
+from kvmha.stack.vms.libvirt import migration_blockers
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
 SYS = Path("/sys")
 _TIMEOUT = 120.0  # seconds: after an update, libvirt first starts each QEMU to learn what it can
@@ -74,7 +70,9 @@ class Host:
 
     def too_old_for_tpm(self) -> str:
         """Return why this host cannot hand over a TPM's shared state, or nothing."""
-        return blockers.shared_tpm(libvirt=self.version("virsh"), swtpm=self.version("swtpm"))
+        return migration_blockers.shared_tpm(
+            libvirt=self.version("virsh"), swtpm=self.version("swtpm")
+        )
 
     def cpu(self, virttype: str) -> HostCpu | Unknown:
         """Return the CPU that the hypervisor ``virttype`` offers."""
@@ -108,9 +106,9 @@ class Host:
         """Return libvirt's identity of this host; nothing if it does not answer."""
         return "".join(self.capability("host/uuid/text()"))
 
-    def version(self, program: str) -> blockers.Version:
+    def version(self, program: str) -> migration_blockers.Version:
         """Return the version of ``program``; that of virsh is libvirt's."""
-        return blockers.version_in(self._run(program, "--version"))
+        return migration_blockers.version_in(self._run(program, "--version"))
 
     def virsh(self, *words: str, stdin: str | None = None) -> str:
         """Return virsh's output. The connection is writable: domcapabilities demands it."""

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from kvmha.core.unknown import Unknown
-from kvmha.vms.domain.needs import Needs
+from kvmha.stack.vms.domain.needs import Needs
 
 ABSENT = "absent"
 

@@ -10,40 +10,34 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Plan
-from kvmha.host import system as host_system
-from kvmha.host import system_services as services
-from kvmha.migration import shortages
-from kvmha.migration.offers import (
-    ABSENT,
-    Offer,
-    Question,
-    Start,
-)
-from kvmha.migration.system_host import FIRMWARE, Host, free_huge_pages
-from kvmha.migration.system_running import LIST, running
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.storage import system_answers as storage
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain.disk_differences import differences
-from kvmha.vms.domain.merge import owned
-from kvmha.vms.domain.needs import Needs, needs
-from kvmha.vms.domain.pillar_entry import may_be_at
-from kvmha.vms.firmware.system import swtpm_id
-from kvmha.vms.libvirt import format_conf
-from kvmha.vms.libvirt import system_daemons as daemons
-from kvmha.vms.libvirt.desired import QEMU_CONF, RUNNING
-from kvmha.vms.libvirt.desired_migration import Identity
-from kvmha.vms.libvirt.system_dry_run import refusal, refusals
-from kvmha.vms.libvirt.system_migration import peers
-from kvmha.vms.libvirt.system_migration_default import on_this_host
-from kvmha.vms.libvirt.system_openssh import Ssh
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import holder
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host as host_host
+from kvmha.stack.host import services
+from kvmha.stack.migration import shortages
+from kvmha.stack.migration.host import FIRMWARE, Host, free_huge_pages
+from kvmha.stack.migration.offers import ABSENT, Offer, Question, Start
+from kvmha.stack.migration.running import LIST, running
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain.disk_differences import differences
+from kvmha.stack.vms.domain.merge import owned
+from kvmha.stack.vms.domain.needs import Needs, needs
+from kvmha.stack.vms.domain.pillar_entry import may_be_at
+from kvmha.stack.vms.firmware.firmware import swtpm_id
+from kvmha.stack.vms.libvirt import daemons, format_conf
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF, RUNNING
+from kvmha.stack.vms.libvirt.desired_migration import Identity
+from kvmha.stack.vms.libvirt.dry_run import refusal, refusals
+from kvmha.stack.vms.libvirt.migration import peers
+from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
+from kvmha.stack.vms.libvirt.openssh import Ssh
+from kvmha.stack.vms.lock import holder
 
 _SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
 _PROGRAMS = ("/usr/bin/qemu", "/usr/libexec/qemu", "/usr/lib/", "/usr/local/bin/qemu")
@@ -55,7 +49,7 @@ _OF_BARE_HOST = ("bridges", "interfaces", "addresses", "devices", "usb")
 def offer(here: NodeContext, question: Question) -> Offer:
     """Answer ``question``. The number of programs does not depend on the number of VMs."""
     host = Host(here.runner, here.uri)
-    free = Offer(host_system.memory("MemAvailable"), free_huge_pages())
+    free = Offer(host_host.memory("MemAvailable"), free_huge_pages())
     if question.may_be_bare and (not host.uuid() or _lacks_packages(here)):
         fits = {
             name: host.fit(_permitted(here.cluster, _without_libvirt(asked)))
@@ -103,7 +97,7 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
     if question.probes_storage:
         for filesystem in spec.storage.filesystems:
             if any(spec.filesystem_of(vm) == filesystem for vm in vms):
-                storage.before_reading(spec, filesystem)
+                answers.before_reading(spec, filesystem)
     read = {vm.name: _read(spec, vm) for vm in vms}
     own = {name: needs(root) for name, (root, _) in read.items()}
     # A running domain has a CPU, even if its file names none.

@@ -12,16 +12,12 @@ from typing import Any
 from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import restart_command
-from kvmha.migration.offers import (
-    Fit,
-    Running,
-)
-from kvmha.migration.system_host import Host, is_shared
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.needs import needs
-from kvmha.vms.libvirt import migration_blockers as blockers
-from kvmha.vms.libvirt import system_selinux as selinux
-from kvmha.vms.libvirt.desired import RUNNING
+from kvmha.stack.migration.host import Host, is_shared
+from kvmha.stack.migration.offers import Fit, Running
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.needs import needs
+from kvmha.stack.vms.libvirt import migration_blockers, selinux
+from kvmha.stack.vms.libvirt.desired import RUNNING
 
 _WRITABLE = "devices/disk[source][not(readonly)]"
 _TARGETS = f"{_WRITABLE}/target/@dev"
@@ -53,9 +49,11 @@ def _described(host: Host, name: str, root: Any) -> Running:
 
 
 def _blockers(host: Host, name: str, root: Any) -> Iterator[str]:
-    parts = blockers.certain(root) or list(blockers.too_new(root, host.version("virsh")))
+    parts = migration_blockers.certain(root) or list(
+        migration_blockers.too_new(root, host.version("virsh"))
+    )
     yield from (f"it runs with {part} (hint: {_REMOVE})" for part in parts)
-    if not parts and blockers.is_up_to_qemu(root):
+    if not parts and migration_blockers.is_up_to_qemu(root):
         yield from (f"QEMU refuses: {reason} (hint: {_REMOVE})" for reason in _of_qemu(host, name))
     if _keeps_tpm_locked(host, name, root):
         yield f"its TPM state was moved while it runs (hint: {restart_command(name)})"

@@ -7,13 +7,8 @@ from collections.abc import Collection, Iterator, Mapping
 from kvmha.core.errors import Problem
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import rounded_size, size
-from kvmha.migration.offers import (
-    Fit,
-    HostCpu,
-    Offer,
-    Offers,
-)
-from kvmha.vms.domain.needs import DEFAULT_PAGE, Needs
+from kvmha.stack.migration.offers import Fit, HostCpu, Offer, Offers
+from kvmha.stack.vms.domain.needs import DEFAULT_PAGE, Needs
 
 ON_STORAGE = ("disks", "files", "folders", "pools")
 STARTED_BY_AGENT = ("networks", "pools")  # with the parameter start_resources

@@ -9,13 +9,13 @@ from typing import Any
 from kvmha.core import records
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import duration
-from kvmha.host.desired_timer import Settings, Timer
-from kvmha.host.platforms import Platform
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host.desired_timer import Settings, Timer
+from kvmha.stack.host.platforms import Platform
 
 CONFIG = "/etc/kvmha/monitoring.json"
 METRICS = Timer(
-    "kvmha-metrics", "Figures of the cluster for Prometheus", "kvmha.monitoring.system", CONFIG
+    "kvmha-metrics", "Figures of the cluster for Prometheus", "kvmha.unattended.metrics", CONFIG
 )
 SERVICE, TIMER, UNIT = METRICS.service_path, METRICS.timer_path, METRICS.unit
 

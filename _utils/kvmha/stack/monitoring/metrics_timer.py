@@ -7,10 +7,9 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system_services as services
-from kvmha.host import system_timer as timer
-from kvmha.host.system_services import Unit
-from kvmha.monitoring import desired
+from kvmha.stack.host import services, timer
+from kvmha.stack.host.services import Unit
+from kvmha.stack.monitoring import desired
 
 _ROOT = Path("/")
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rules import rule
 
 _DATA = ("/var/lib/", "/srv/", "/run/")
 

@@ -1,1 +1,1 @@
-"""Mail and webhooks about failures, sent by the nodes themselves. See ADR 56."""
+"""Which events are sent, and their outbox. The watcher sends them: see ADR 56."""

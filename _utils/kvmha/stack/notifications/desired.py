@@ -9,8 +9,8 @@ from dataclasses import dataclass, replace
 from kvmha.core import records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
-from kvmha.host.desired_runtime import COMMAND_MODULE, LAUNCH, Service
-from kvmha.notifications.schema import Notifications
+from kvmha.model.notifications import Notifications
+from kvmha.stack.host.desired_runtime import COMMAND_MODULE, LAUNCH, Service
 
 SETTINGS = "/etc/kvmha/notifications.json"
 NAME = "kvmha-notifications"
@@ -18,7 +18,7 @@ UNIT = f"{NAME}.service"
 SERVICE = f"/etc/systemd/system/{UNIT}"
 VERSION = 1
 _URL = re.compile(r"https?://([\w.-]+|\[[\da-fA-F:.]+\])(:\d{1,5})?([/?][!-~]*)?", re.ASCII)
-_MODULE = "kvmha.notifications.system_watcher"
+_MODULE = "kvmha.unattended.watcher.watcher"
 # It waits for no cluster service at boot. At shutdown it stops after them, and before the network.
 _SERVICE = f"""\
 # Managed by kvmha.

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from kvmha.core.names import vm_name_of
 from kvmha.core.printable import some
 from kvmha.core.values import age
-from kvmha.notifications.look import NOTICED, Failure, Look
+from kvmha.stack.notifications.look import NOTICED, Failure, Look
 
 FENCING, FAILOVER, VM_FAILED = "fencing", "failover", "vm_failed"
 QUORUM_LOST, STORAGE_LOST, STORAGE_FAILED = "quorum_lost", "storage_lost", "storage_failed"

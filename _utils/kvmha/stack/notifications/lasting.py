@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.events import (
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.notifications.events import (
     BLACKOUT,
     FILESYSTEM_DAMAGED,
     HOST_DOWN,
@@ -20,9 +20,9 @@ from kvmha.notifications.events import (
     VM_FAILED,
     listed,
 )
-from kvmha.notifications.look import Failure, Look
-from kvmha.notifications.tracking import Tracker
-from kvmha.storage.format_health import check_command
+from kvmha.stack.notifications.look import Failure, Look
+from kvmha.stack.notifications.tracking import Tracker
+from kvmha.stack.storage.format_health import check_command
 
 # In seconds:
 _ONE_BY_ONE = 120.0  # without quorum, while the nodes leave or join

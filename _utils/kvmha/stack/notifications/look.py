@@ -9,9 +9,9 @@ from typing import Any
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import timestamp
-from kvmha.pacemaker import format_attrd as attrd
-from kvmha.pacemaker.cib.history import FailedMigration
-from kvmha.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.pacemaker import format_attrd as attrd
+from kvmha.stack.pacemaker.cib.history import FailedMigration
+from kvmha.stack.pacemaker.format_crm_mon import ClusterState
 
 _UNREACHABLE = re.compile(r",(stalled|lost):([^,]+)")
 _DAMAGED = re.compile(r",(damaged):fs-([^,]+)")

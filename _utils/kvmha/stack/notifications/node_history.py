@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from kvmha.history.entry import CONVERTED, Entry
-from kvmha.history.query import Query
-from kvmha.history.system_store import Store
-from kvmha.notifications import system_outbox as outbox
+from kvmha.stack.history.entry import CONVERTED, Entry
+from kvmha.stack.history.query import Query
+from kvmha.stack.history.store import Store
+from kvmha.stack.notifications import outbox
 
 MESSAGES = f"{outbox.FOLDER}/history"  # where earlier releases have kept their events
 

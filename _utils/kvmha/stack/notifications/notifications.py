@@ -7,14 +7,13 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.history.system_store import Store
-from kvmha.host import system_runtime as runtime
-from kvmha.host import system_services as services
-from kvmha.host.system_services import Unit
-from kvmha.notifications import desired
-from kvmha.notifications.desired import SERVICE, SETTINGS, UNIT, WATCHER, Settings
-from kvmha.notifications.system_outbox import FOLDER, OUTBOX, ROOT
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.history.store import Store
+from kvmha.stack.host import runtime, services
+from kvmha.stack.host.services import Unit
+from kvmha.stack.notifications import desired
+from kvmha.stack.notifications.desired import SERVICE, SETTINGS, UNIT, WATCHER, Settings
+from kvmha.stack.notifications.outbox import FOLDER, OUTBOX, ROOT
 
 
 def is_wanted(spec: ClusterSpec, root: Path = ROOT) -> bool:

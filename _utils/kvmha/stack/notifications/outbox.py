@@ -11,11 +11,11 @@ from pathlib import Path
 
 from kvmha.core import files, printable, read_only, records
 from kvmha.core.errors import KvmhaError, shown_urls
-from kvmha.history.entry import Entry
-from kvmha.history.system_recording import harmless
-from kvmha.history.system_store import Store
-from kvmha.notifications.desired import SETTINGS, Settings
-from kvmha.notifications.format_message import Delay, Message
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.history.recording import harmless
+from kvmha.stack.history.store import Store
+from kvmha.stack.notifications.desired import SETTINGS, Settings
+from kvmha.stack.notifications.format_message import Delay, Message
 
 log = logging.getLogger(__name__)
 

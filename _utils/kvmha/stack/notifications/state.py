@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from kvmha.core.values import timestamp, utc
-from kvmha.notifications import lasting
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.events import BLACKOUT, VM_FAILED, Event, Memory
-from kvmha.notifications.look import Look
-from kvmha.notifications.tracking import Entry, Tracker
+from kvmha.stack.notifications import lasting
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.notifications.events import BLACKOUT, VM_FAILED, Event, Memory
+from kvmha.stack.notifications.look import Look
+from kvmha.stack.notifications.tracking import Entry, Tracker
 
 PLANNED, BATTERY = "planned", "battery"
 _OWN = "cluster"  # the source of the conditions in ``lasting``

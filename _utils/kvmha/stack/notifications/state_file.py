@@ -6,8 +6,8 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records
-from kvmha.notifications.state import State
-from kvmha.notifications.system_outbox import FOLDER, ROOT, delays
+from kvmha.stack.notifications.outbox import FOLDER, ROOT, delays
+from kvmha.stack.notifications.state import State
 
 STATE = f"{FOLDER}/watcher.json"
 

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from kvmha.core.values import age
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.events import RESOLVED, VM_FAILED, Event, listed
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.notifications.events import RESOLVED, VM_FAILED, Event, listed
 
 # In seconds:
 DAY = 86_400.0

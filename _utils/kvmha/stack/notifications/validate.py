@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.secrets import REFERENCE
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rules import rule
 
 _ADDRESS = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]+@[\w.-]+", re.ASCII)
 _SERVER = re.compile(r"[\w-]+(\.[\w-]+)*\.?|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:.]*", re.ASCII)

@@ -11,8 +11,8 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import format_agent
-from kvmha.pacemaker.format_agent import Metadata
+from kvmha.stack.pacemaker import format_agent
+from kvmha.stack.pacemaker.format_agent import Metadata
 
 CACHE = Path("/var/cache/kvmha/agents")
 _OCF_ROOT = Path("/usr/lib/ocf")

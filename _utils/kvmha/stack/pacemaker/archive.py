@@ -21,10 +21,10 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import timestamp, utc
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import marks as cib_marks
-from kvmha.pacemaker.cib import versions
-from kvmha.pacemaker.cib.marks import Mark, Since
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import marks as cib_marks
+from kvmha.stack.pacemaker.cib import versions
+from kvmha.stack.pacemaker.cib.marks import Mark, Since
 
 FOLDER = Path("/var/lib/pacemaker/cib")
 _ROOT = re.compile(rb"<cib\b[^>]*>")

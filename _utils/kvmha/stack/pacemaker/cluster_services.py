@@ -8,12 +8,12 @@ from __future__ import annotations
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.fencing.desired_watchdog import reset
-from kvmha.fencing.system_watchdog import nowayout
-from kvmha.host import system_services as services
-from kvmha.pacemaker import system as pacemaker
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.tasks import system as tasks
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.fencing.desired_watchdog import reset
+from kvmha.stack.fencing.watchdog import nowayout
+from kvmha.stack.host import services
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.vms.tasks import tasks
 
 _UNITS = ("corosync", "pacemaker")  # sbd and corosync-qdevice come and go with corosync
 _STOP_SECONDS = 600

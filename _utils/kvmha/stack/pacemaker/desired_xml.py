@@ -9,14 +9,14 @@ from lxml import etree
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.secrets import REFERENCE
-from kvmha.pacemaker.cib.address import shown_pair
-from kvmha.pacemaker.cib.document import KEPT, SECRET
-from kvmha.pacemaker.cib.ids import derived_id, repeated
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet, Pair
-from kvmha.schema.fields import class_of
-from kvmha.schema.xml_codec import Encoder, Reader, elements
-from kvmha.schema.xml_fields import Field, fields_of, scalar_text
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet, Pair
+from kvmha.model.schema.fields import class_of
+from kvmha.model.schema.xml_codec import Encoder, Reader, elements
+from kvmha.model.schema.xml_fields import Field, fields_of, scalar_text
+from kvmha.stack.pacemaker.cib.address import shown_pair
+from kvmha.stack.pacemaker.cib.document import KEPT, SECRET
+from kvmha.stack.pacemaker.cib.ids import derived_id, repeated
 
 BASE_SECTIONS = ("crm_config", "nodes", "resources", "constraints")
 

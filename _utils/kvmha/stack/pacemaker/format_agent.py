@@ -15,7 +15,7 @@ from typing import Any
 from kvmha.core import typed_values, values, xml_text
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.typed_values import Parameter
-from kvmha.pacemaker.options import FENCING_DEVICE, UNKNOWN
+from kvmha.stack.pacemaker.options import FENCING_DEVICE, UNKNOWN
 
 # The group of all parameters with unique="1": RA API 1.0 asks that their combination differs.
 _UNIQUE = "unique"

@@ -7,13 +7,13 @@ from dataclasses import asdict
 from typing import Any, TypedDict
 from xml.sax.saxutils import unescape
 
-from kvmha.agents.state import NO_STARTS, POWEROFF, SICK
 from kvmha.core import xml_text
 from kvmha.core.program_output import output_of
 from kvmha.core.values import timestamp
-from kvmha.pacemaker.cib.history import FailedMigration
-from kvmha.pacemaker.cib.read import number
-from kvmha.pacemaker.format_operation import resource_of
+from kvmha.stack.agents.state import NO_STARTS, POWEROFF, SICK
+from kvmha.stack.pacemaker.cib.history import FailedMigration
+from kvmha.stack.pacemaker.cib.read import number
+from kvmha.stack.pacemaker.format_operation import resource_of
 
 
 class Resource(TypedDict):

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.program_output import output_of
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker.cib.read import amount, number
+from kvmha.stack.pacemaker import format_crm_simulate
+from kvmha.stack.pacemaker.cib.read import amount, number
 
 
 @dataclass(frozen=True)
@@ -46,8 +46,8 @@ def parse(root: Any) -> Scores:
     return Scores(
         scores,
         left,
-        crm_simulate.running(root.find("cluster_status")),
-        crm_simulate.expected(root),
+        format_crm_simulate.running(root.find("cluster_status")),
+        format_crm_simulate.expected(root),
         {
             node.get("name"): {key: value == "true" for key, value in node.items()}
             for node in root.iterfind("cluster_status/nodes/node")

@@ -8,15 +8,15 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from kvmha.agents.state import KEEP
 from kvmha.core import files, limits, secrets, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import history, masking
-from kvmha.pacemaker.cib import patch as cib_patch
+from kvmha.stack.agents.state import KEEP
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import history, masking
+from kvmha.stack.pacemaker.cib import patch as cib_patch
 
 NOT_RUNNING_HERE = "Pacemaker does not run on this node"
 _START_HINT = "start it: salt NODE state.apply kvmha.node.running, or systemctl start pacemaker"

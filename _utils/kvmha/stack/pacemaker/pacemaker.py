@@ -7,13 +7,12 @@ from collections.abc import Callable, Mapping
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pacemaker import system_cib
-from kvmha.pacemaker.system_cib import NOT_CONNECTED as NOT_CONNECTED  # noqa: PLC0414
-from kvmha.pacemaker.system_cib import NOT_RUNNING_HERE as NOT_RUNNING_HERE  # noqa: PLC0414
-from kvmha.pacemaker.system_cib import query as query  # noqa: PLC0414
-from kvmha.pacemaker.system_cib import require_cib as require_cib  # noqa: PLC0414
-from kvmha.pacemaker.system_verify import find_faults
+from kvmha.stack.pacemaker import format_crm_mon, live_cib
+from kvmha.stack.pacemaker.live_cib import NOT_CONNECTED as NOT_CONNECTED  # noqa: PLC0414
+from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE as NOT_RUNNING_HERE  # noqa: PLC0414
+from kvmha.stack.pacemaker.live_cib import query as query  # noqa: PLC0414
+from kvmha.stack.pacemaker.live_cib import require_cib as require_cib  # noqa: PLC0414
+from kvmha.stack.pacemaker.verify import find_faults
 
 LOG = "/var/log/pacemaker/pacemaker.log"
 # Exit code of Pacemaker's tools (crm_exit_t, results.h).
@@ -45,7 +44,7 @@ def pending(runner: Runner) -> str:
     done = runner.run(["crm_resource", "--wait", "--timeout=5s"], ok=None, timeout=60)
     at = [line.strip().lstrip("* ") for line in done.output.splitlines() if "\t" in line]
     # An action that has begun: Pacemaker 2.1.5 does not wait for it, and 3.0 does not name it.
-    if done.returncode == 0 or (done.returncode == system_cib.TIMED_OUT and not at):
+    if done.returncode == 0 or (done.returncode == live_cib.TIMED_OUT and not at):
         at = [f"{name} {item['state']}" for name, item in status(runner)["transitions"].items()]
     if done.returncode == 0 and not at:
         return ""
@@ -58,13 +57,13 @@ def _env(cib_file: str | None) -> Mapping[str, str] | None:
 
 def status(
     runner: Runner, cib_file: str | None = None, *, timeout: float = 60.0
-) -> crm_mon.ClusterState:
+) -> format_crm_mon.ClusterState:
     """Return the state of the cluster, from one ``crm_mon``; see ``crm_mon.parse``."""
     argv = ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"]
     done = runner.attempt(argv, ok=(0, *NOT_CONNECTED), timeout=timeout, env=_env(cib_file))
     if done is None or done.returncode in NOT_CONNECTED:
-        return crm_mon.NOT_RUNNING.copy()
-    return crm_mon.parse(done.stdout)
+        return format_crm_mon.NOT_RUNNING.copy()
+    return format_crm_mon.parse(done.stdout)
 
 
 def verify(runner: Runner, cib_file: str | None = None) -> list[str]:

@@ -7,8 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.values import age, utc
-from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import format_crm_mon, format_crm_simulate
 
 SCHEDULED = {
     "start": "about to start",
@@ -61,11 +60,11 @@ def scheduled(simulation: Any) -> dict[str, Transition]:
     """Return what the scheduler wants in ``simulation``, by resource; some may have begun."""
     return {
         action.resource: Transition(SCHEDULED[action.verb])
-        for action in crm_simulate.actions(simulation)
+        for action in format_crm_simulate.actions(simulation)
         if action.verb in SCHEDULED and not action.of_node
     }
 
 
 def begun(simulation: Any) -> dict[str, Transition]:
     """Return the transitions that had begun when ``simulation`` was made, by resource."""
-    return of_status({"transitions": crm_mon.transitions(simulation.find("cluster_status"))})
+    return of_status({"transitions": format_crm_mon.transitions(simulation.find("cluster_status"))})

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from kvmha.core import secrets
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import format_crm_verify as crm_verify
-from kvmha.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker import format_crm_verify
+from kvmha.stack.pacemaker.cib import document as cib
 
 _INVALID = 78  # crm_exit_t, results.h
 
@@ -38,10 +38,10 @@ def find_faults(runner: Runner, argv: Sequence[str], stdin: str | None = None) -
     try:
         done = runner.run(["crm_verify", "--verbose", *argv], ok=(0, _INVALID), stdin=stdin)
     except CommandFailed as error:
-        if crm_verify.is_of_later(error.output):
+        if format_crm_verify.is_of_later(error.output):
             return []
         raise
-    messages = crm_verify.errors(done.output)
+    messages = format_crm_verify.errors(done.output)
     if stdin is None:
         return messages
     return [secrets.scrubbed(line, cib.parse(stdin)) for line in messages]

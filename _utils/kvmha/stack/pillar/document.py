@@ -14,8 +14,8 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once_per_look
 from kvmha.core.secrets import REFERENCE, is_secret, without_secrets
-from kvmha.schema import extent
-from kvmha.schema.form_yaml import KEY, merge
+from kvmha.model.schema import extent
+from kvmha.model.schema.form_yaml import KEY, merge
 
 # Ends the message of PillarDiffers, which reaches the master as text.
 DIFFERS = "[PILLAR_DIFFERS]"

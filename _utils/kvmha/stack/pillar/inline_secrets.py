@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core.errors import Problem, shown_urls
 from kvmha.core.secrets import FREE_TEXTS, REFERENCE, is_secret, sets_secret
 from kvmha.core.serialize import to_dict
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
 
 # Keys of the vocabulary whose values are names below ``kvmha_secrets``.
 _NAMES = frozenset(("secret", "secrets", "mutual_secret"))

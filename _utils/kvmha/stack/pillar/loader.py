@@ -9,16 +9,16 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.memo import once_per_look
-from kvmha.corosync.keys import unwritable
-from kvmha.pillar.document import LOCKING, own_document, with_locking
-from kvmha.pillar.quotes import typographic_quotes
-from kvmha.schema import extent, kinds
-from kvmha.schema.form_yaml import merge
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import ClusterPart
-from kvmha.spec.reader import Reader, masked_problem, normalized, read_cluster
-from kvmha.spec.storage_part import HasStorage, StoragePart, is_storage_part
-from kvmha.vms.libvirt import migration_default
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import ClusterPart
+from kvmha.model.reader import Reader, masked_problem, normalized, read_cluster
+from kvmha.model.schema import extent, kinds
+from kvmha.model.schema.form_yaml import merge
+from kvmha.model.storage_part import HasStorage, StoragePart, is_storage_part
+from kvmha.stack.corosync.keys import unwritable
+from kvmha.stack.pillar.document import LOCKING, own_document, with_locking
+from kvmha.stack.pillar.quotes import typographic_quotes
+from kvmha.stack.vms.libvirt import migration_default
 
 
 class _Reading:
@@ -38,7 +38,7 @@ class _Reading:
 
     @cached_property
     def _problems(self) -> list[Problem]:
-        from kvmha.pillar import validate  # noqa: PLC0415 - ADR 80
+        from kvmha.stack.pillar import validate  # noqa: PLC0415 - ADR 80
 
         return [*self.reader.all_problems(), *validate.check(self.spec, unread=self.reader.unread)]
 
@@ -61,7 +61,7 @@ def load(data: Mapping[str, Any]) -> ClusterSpec:
     In a form's document, known by its field ``yaml`` (see ``form_yaml``), every blank item is left
     out; elsewhere one beside others is a mistake.
     Raises InvalidInput with all problems: those of single values, and those of
-    ``kvmha.pillar.validate`` between values that could be read.
+    ``kvmha.stack.pillar.validate`` between values that could be read.
     """
     return _read(data).cluster()
 
@@ -124,7 +124,7 @@ def load_storage(data: Mapping[str, Any]) -> HasStorage:
     The latter is a document that names no more than cluster, nodes, storage and consent.
     Raises InvalidInput with all problems.
     """
-    from kvmha.pillar import validate  # noqa: PLC0415 - ADR 80
+    from kvmha.stack.pillar import validate  # noqa: PLC0415 - ADR 80
 
     if not is_storage_part(data):
         return load(data)

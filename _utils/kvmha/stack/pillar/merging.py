@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.pillar.format_file import KEY, Finding, located, unmatched
-from kvmha.schema.fields import fields_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import is_part
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import is_part
+from kvmha.model.schema.fields import fields_of
+from kvmha.stack.pillar.format_file import KEY, Finding, located, unmatched
 
 
 @dataclass

@@ -9,11 +9,11 @@ import re
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.pillar.format_file import KEY, Finding, nodes, position
-from kvmha.schema import kinds
-from kvmha.schema.fields import Meta
-from kvmha.schema.places import field_at
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema import kinds
+from kvmha.model.schema.fields import Meta
+from kvmha.model.schema.places import field_at
+from kvmha.stack.pillar.format_file import KEY, Finding, nodes, position
 
 _QUOTES = "put it in quotes"
 # Spellings that are lost: how the number is read, and the way out.

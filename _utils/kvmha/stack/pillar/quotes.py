@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.schema import kinds
+from kvmha.model.schema import kinds
 
 _QUOTE = "[\u2018-\u201f\u00ab\u00bb]"
 _QUOTED = re.compile(f"{_QUOTE}.*{_QUOTE}")

@@ -13,19 +13,18 @@ import yaml
 from kvmha.core import files, limits, saved_text
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.secrets import without_values
-from kvmha.host import desired_packages, platforms
-from kvmha.pillar import doubts, inline_secrets, load, load_part, merging
-from kvmha.pillar import format_file as pillar_file
-from kvmha.pillar.document import own_document, secrets_of
-from kvmha.pillar.format_file import KEY, Finding
-from kvmha.pillar.format_yaml import SafeLoader
-from kvmha.pillar.merging import PillarFile
-from kvmha.pillar.numbers import reread
-from kvmha.pillar.warnings import warnings
-from kvmha.schema import extent
-from kvmha.schema.fields import fields_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import is_part
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.part import is_part
+from kvmha.model.schema import extent
+from kvmha.model.schema.fields import fields_of
+from kvmha.stack.host import desired_packages, platforms
+from kvmha.stack.pillar import doubts, format_file, inline_secrets, load, load_part, merging
+from kvmha.stack.pillar.document import own_document, secrets_of
+from kvmha.stack.pillar.format_file import KEY, Finding
+from kvmha.stack.pillar.format_yaml import SafeLoader
+from kvmha.stack.pillar.merging import PillarFile
+from kvmha.stack.pillar.numbers import reread
+from kvmha.stack.pillar.warnings import warnings
 
 # What Salt says of a file that it cannot read. The rest would quote it, or sends to the log.
 _UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)
@@ -78,7 +77,7 @@ def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) ->
         remarks: list[Problem] = []
     else:
         spec, problems, remarks = _check_document(own_document(pillar), grains)
-        remarks += pillar_file.beside(pillar, dict(fields_of(ClusterSpec)))
+        remarks += format_file.beside(pillar, dict(fields_of(ClusterSpec)))
     hidden = frozenset(secrets_of(pillar).values())
     return {
         "checked": [source],
@@ -112,11 +111,11 @@ def _read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
     except OSError as error:
         stopper = Finding(0, 0, Problem("", str(error.strerror)))
     except saved_text.NotText as error:
-        stopper = pillar_file.no_text(error)
+        stopper = format_file.no_text(error)
     except KvmhaError as error:
         stopper = Finding(1, 1, Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE"))
     else:
-        parsed = pillar_file.unrendered(text) or _parse(path, text, loader)
+        parsed = format_file.unrendered(text) or _parse(path, text, loader)
         if isinstance(parsed, PillarFile):
             return parsed
         stopper = parsed
@@ -133,20 +132,20 @@ def _parse(path: str, text: str, loader: type[yaml.SafeLoader]) -> PillarFile | 
     """Return the file with the mistakes in its YAML, or the one that keeps it from being read."""
     try:
         if excess := extent.first_excess(yaml.parse(text, loader)):
-            return Finding(*pillar_file.position(excess[0]), excess[1])
+            return Finding(*format_file.position(excess[0]), excess[1])
         root = yaml.compose(text, loader)
-        repeated = list(pillar_file.repeated_keys(root))
+        repeated = list(format_file.repeated_keys(root))
         # Salt's own reader sees what Salt sees, but stops at a key that stands there twice.
         pillar = yaml.load(text, SafeLoader if repeated else loader)
     except yaml.YAMLError as error:
-        return pillar_file.not_yaml(error, text)
+        return format_file.not_yaml(error, text)
     except (RecursionError, AttributeError, KeyError, ValueError) as error:
-        return pillar_file.beyond_python(error, text)
+        return format_file.beyond_python(error, text)
     is_companion = isinstance(pillar, Mapping) and pillar.keys() & _COMPANIONS
-    if not is_companion and (missing := pillar_file.without_key(root)):
+    if not is_companion and (missing := format_file.without_key(root)):
         return PillarFile(path, problems=[missing, *repeated])
     unquoted, doubtful = reread(root)
-    misplaced = pillar_file.misplaced(root, dict(fields_of(ClusterSpec)))
+    misplaced = format_file.misplaced(root, dict(fields_of(ClusterSpec)))
     return PillarFile(path, root, pillar, [*repeated, *unquoted], [*misplaced, *doubtful])
 
 
@@ -158,7 +157,7 @@ def _groups(read: Sequence[PillarFile], grains: Grains) -> list[list[PillarFile]
         read[0].warnings.append(Finding(1, 1, _INCLUDES))
     if not ours and len(readable) == len(read):
         for file in readable:
-            file.problems += filter(None, [pillar_file.without_key(file.root)])
+            file.problems += filter(None, [format_file.without_key(file.root)])
     if not merging.are_one_pillar(ours):
         return _independent(ours)
     together = merging.in_salt_order(ours)
@@ -177,7 +176,7 @@ def _independent(ours: Sequence[PillarFile]) -> list[list[PillarFile]]:
         if file.is_complete or file.has("cluster") or file.has("nodes"):
             groups.append([file])
         else:
-            file.problems += pillar_file.located(file.root, [_INCOMPLETE])
+            file.problems += format_file.located(file.root, [_INCOMPLETE])
     return groups
 
 
@@ -195,7 +194,7 @@ def _check_group(group: Sequence[PillarFile], grains: Grains) -> ClusterSpec | N
         for file in group:
             extent.check(file.pillar[KEY])  # before merging follows its aliases
     except InvalidInput as error:
-        file.problems += pillar_file.located(file.root, error.problems)
+        file.problems += format_file.located(file.root, error.problems)
         return None
     document, lost = merging.merge(group)
     spec, problems, remarks = _check_document(document, grains)

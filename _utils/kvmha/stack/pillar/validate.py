@@ -6,38 +6,38 @@ import functools
 import re
 from collections.abc import Collection, Iterator
 
-import kvmha.corosync.validate
-import kvmha.corosync.validate_quorum
-import kvmha.disks.validate_owners
-import kvmha.drills.validate
-import kvmha.fencing.validate
-import kvmha.fencing.validate_devices
-import kvmha.monitoring.validate
-import kvmha.notifications.validate
-import kvmha.pillar.validate_places
-import kvmha.resources.rules.validate_colocations
-import kvmha.resources.rules.validate_ids
-import kvmha.resources.rules.validate_orders
-import kvmha.resources.rules.validate_placement
-import kvmha.resources.rules.validate_references
-import kvmha.resources.rules.validate_shapes
-import kvmha.resources.rules.validate_storage
-import kvmha.resources.rules.validate_tiers
-import kvmha.storage.lvm.validate
-import kvmha.storage.validate
-import kvmha.storage.validate_san
-import kvmha.vm_backup.validate
-import kvmha.vms.domain.validate
-import kvmha.vms.libvirt.validate
-import kvmha.vms.libvirt.validate_migration
-import kvmha.vms.validate
-import kvmha.vms.validate_disks
-import kvmha.vms.validate_monitor
+import kvmha.stack.corosync.validate
+import kvmha.stack.corosync.validate_quorum
+import kvmha.stack.disks.validate_owners
+import kvmha.stack.fencing.validate
+import kvmha.stack.fencing.validate_devices
+import kvmha.stack.monitoring.validate
+import kvmha.stack.notifications.validate
+import kvmha.stack.pillar.validate_drills
+import kvmha.stack.pillar.validate_places
+import kvmha.stack.resources.rules.validate_colocations
+import kvmha.stack.resources.rules.validate_ids
+import kvmha.stack.resources.rules.validate_orders
+import kvmha.stack.resources.rules.validate_placement
+import kvmha.stack.resources.rules.validate_references
+import kvmha.stack.resources.rules.validate_shapes
+import kvmha.stack.resources.rules.validate_storage
+import kvmha.stack.resources.rules.validate_tiers
+import kvmha.stack.storage.lvm.validate
+import kvmha.stack.storage.validate
+import kvmha.stack.storage.validate_san
+import kvmha.stack.vm_backup.validate
+import kvmha.stack.vms.domain.validate
+import kvmha.stack.vms.libvirt.validate
+import kvmha.stack.vms.libvirt.validate_migration
+import kvmha.stack.vms.validate
+import kvmha.stack.vms.validate_disks
+import kvmha.stack.vms.validate_monitor
 from kvmha.core.errors import Problem
-from kvmha.resources.rules.objects import Objects
-from kvmha.spec import rules
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.validate_alone import check_storage
+from kvmha.model import rules
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.resources.rules.objects import Objects
+from kvmha.stack.storage.validate_alone import check_storage
 
 __all__ = ["check", "check_storage", "rules"]
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.drills.schema import (
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import (
     ARRAY_FAULTS,
     ARRAY_HANG,
     ARRAY_RETURN,
@@ -14,9 +15,8 @@ from kvmha.drills.schema import (
     Step,
     selector,
 )
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known, repeated_in
-from kvmha.spec.rules import rule
+from kvmha.model.rule_helpers import known, repeated_in
+from kvmha.model.rules import rule
 
 
 @rule()

@@ -8,14 +8,14 @@ from typing import Any
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import canonical, canonical_name
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.resources.overlay import level_target
-from kvmha.resources.rules.objects import Objects, walked
-from kvmha.schema.fields import class_of, default_of, fields_of
-from kvmha.schema.written import written
-from kvmha.schema.xml_fields import scalar_text
-from kvmha.spec.rules import objects_rule
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.rules import objects_rule
+from kvmha.model.schema.fields import class_of, default_of, fields_of
+from kvmha.model.schema.written import written
+from kvmha.model.schema.xml_fields import scalar_text
+from kvmha.stack.resources.overlay import level_target
+from kvmha.stack.resources.rules.objects import Objects, walked
 
 # Parts of the pillar whose words are about all objects; the rest are those of one object.
 _COMMON = ("fencing", "libvirt.migration", "placement")

@@ -7,20 +7,20 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration, rounded_size, size
-from kvmha.corosync.warnings import fencing_loop
-from kvmha.resources import placement
-from kvmha.resources.overlay import flatten
-from kvmha.resources.rules.objects import value_of
-from kvmha.schema.kinds import usual_time
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.devices import devices, of_kind
-from kvmha.spec.rule_helpers import is_unstable
-from kvmha.spec.volumes import lookup
-from kvmha.storage.multipath.warnings import path_warnings
-from kvmha.storage.schema import SHARED
-from kvmha.vm_backup.desired import filesystem_with_backups
-from kvmha.vms.open_ports import open_ports
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.devices import devices, of_kind
+from kvmha.model.rule_helpers import is_unstable
+from kvmha.model.schema.kinds import usual_time
+from kvmha.model.storage import SHARED
+from kvmha.model.volumes import lookup
+from kvmha.stack.corosync.warnings import fencing_loop
+from kvmha.stack.resources import placement
+from kvmha.stack.resources.overlay import flatten
+from kvmha.stack.resources.rules.objects import value_of
+from kvmha.stack.storage.multipath.warnings import path_warnings
+from kvmha.stack.vm_backup.desired import filesystem_with_backups
+from kvmha.stack.vms.open_ports import open_ports
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _DRBD = re.compile(r"/dev/drbd[\d/_]")

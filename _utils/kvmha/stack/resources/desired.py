@@ -1,7 +1,7 @@
 """The CIB objects that a ClusterSpec wants, part by part.
 
 The parts are cumulative, since each stands on the one before: ``fencing``, ``locking``,
-``filesystems``, ``vms``. What they are made of is said in ``kvmha.resources.shorthands``.
+``filesystems``, ``vms``. What they are made of is said in ``kvmha.stack.resources.shorthands``.
 """
 
 from __future__ import annotations
@@ -12,18 +12,18 @@ from dataclasses import replace
 
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.plan import Change
-from kvmha.host.uplinks import CLONE
-from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.document import UPLINK, DesiredCib, Former
-from kvmha.pacemaker.cib.ids import repeated
-from kvmha.pacemaker.cib.nodes import with_ids
-from kvmha.pacemaker.cib.types import Exact, Types
-from kvmha.pacemaker.desired_xml import encode
-from kvmha.pacemaker.schema import Cib
-from kvmha.resources import fencing, placement, retry, tiers, vm_monitor, vms
-from kvmha.resources.overlay import flatten, merge
-from kvmha.resources.shorthands import PARTS, former, owners, shorthand
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cib import Cib
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host.format_uplinks import CLONE
+from kvmha.stack.pacemaker.cib.address import address
+from kvmha.stack.pacemaker.cib.document import UPLINK, DesiredCib, Former
+from kvmha.stack.pacemaker.cib.ids import repeated
+from kvmha.stack.pacemaker.cib.nodes import with_ids
+from kvmha.stack.pacemaker.cib.types import Exact, Types
+from kvmha.stack.pacemaker.desired_xml import encode
+from kvmha.stack.resources import fencing, placement, retry, tiers, vm_monitor, vms
+from kvmha.stack.resources.overlay import flatten, merge
+from kvmha.stack.resources.shorthands import PARTS, former, owners, shorthand
 
 
 def build(

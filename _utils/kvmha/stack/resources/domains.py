@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.resources.agents.virtual_domain import AGENT, STOCK
+from kvmha.stack.resources.agents.virtual_domain import AGENT, STOCK
 
 AGENTS = (AGENT, STOCK)
 PAGE = "docs/how-to/adopt-cluster.md#adopted-vms"

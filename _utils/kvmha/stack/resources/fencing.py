@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.values import whole_seconds
-from kvmha.fencing.schema import SBD, FencingDevice, Sbd
-from kvmha.pacemaker.schema import FencingLevel
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.parts import op, values
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cib import FencingLevel
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import SBD, FencingDevice, Sbd
+from kvmha.stack.resources.parts import op, values
 
 SBD_ID = f"fencing-{SBD}"
 # Each SBD agent's parameter for its disks. Without it, external/sbd reads the node's sbd settings.

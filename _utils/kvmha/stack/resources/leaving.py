@@ -9,16 +9,16 @@ from typing import Any
 from kvmha.core.plan import Plan
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
-from kvmha.pacemaker.cib import settings
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents.switch import OURS
-from kvmha.resources.agents.virtual_domain import AGENT
-from kvmha.resources.desired import of_words
-from kvmha.resources.parts import op, values
-from kvmha.resources.transition import services
-from kvmha.vms.schema import Vm
+from kvmha.model.cib import Cib
+from kvmha.model.cib.resources import Resource
+from kvmha.model.vms import Vm
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.resources.agents.switch import OURS
+from kvmha.stack.resources.agents.virtual_domain import AGENT
+from kvmha.stack.resources.desired import of_words
+from kvmha.stack.resources.parts import op, values
+from kvmha.stack.resources.transition import services
 
 
 def stop(root: Any, vms: Sequence[Vm]) -> None:

@@ -12,13 +12,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents import lvmlockd
-from kvmha.resources.parts import after, clone, op, values
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import lookup, used_by_a_vm, volumes
-from kvmha.storage.lvm.schema import CLVMD, EXCLUSIVE, SHARED, LogicalVolume, VolumeGroup
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.lvm import CLVMD, EXCLUSIVE, SHARED, LogicalVolume, VolumeGroup
+from kvmha.model.volumes import lookup, used_by_a_vm, volumes
+from kvmha.stack.resources.agents import lvmlockd
+from kvmha.stack.resources.parts import after, clone, op, values
 
 # What stands on an exclusive volume pulls it along; on its own it has no reason to stay.
 _FOLLOWS = {"resource-stickiness": "0"}

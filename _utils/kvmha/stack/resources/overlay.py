@@ -6,11 +6,11 @@ import dataclasses
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.schema import Cib, CibNode, FencingLevel
-from kvmha.pacemaker.schema_parts import NvSet, Op
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents import controld, filesystem, lvmlockd, virtual_domain
-from kvmha.schema.fields import Scalar
+from kvmha.model.cib import Cib, CibNode, FencingLevel
+from kvmha.model.cib.parts import NvSet, Op
+from kvmha.model.cib.resources import Resource
+from kvmha.model.schema.fields import Scalar
+from kvmha.stack.resources.agents import controld, filesystem, lvmlockd, virtual_domain
 
 
 def merge(own: Cib, explicit: Cib, *, whole: bool) -> Cib:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import functools
 from collections.abc import Mapping
 
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import NvSet, Op
-from kvmha.pacemaker.schema_resources import Resource
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import NvSet, Op
+from kvmha.model.cib.resources import Resource
 
 
 def clone(primitive: Resource) -> Resource:

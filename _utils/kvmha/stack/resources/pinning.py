@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import Condition, Rule
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import Condition, Rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 
 _RULES = (
     "configuration/constraints/rsc_location"

@@ -6,14 +6,14 @@ from collections.abc import Iterable, Iterator
 from itertools import combinations
 
 from kvmha.core.names import vm_resource
-from kvmha.pacemaker.cib.document import ByMemory, Former
-from kvmha.pacemaker.schema import CibNode, Constraint
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.resources.overlay import flatten
-from kvmha.resources.parts import values
-from kvmha.resources.schema_placement import Company
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cib import CibNode, Constraint
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.placement import Company
+from kvmha.model.vms import Vm
+from kvmha.stack.pacemaker.cib.document import ByMemory, Former
+from kvmha.stack.resources.overlay import flatten
+from kvmha.stack.resources.parts import values
 
 # Above resource-stickiness and every preference, so that a wish is fulfilled as soon as the hosts
 # allow; below INFINITY, so that a VM whose wish cannot be fulfilled runs all the same.

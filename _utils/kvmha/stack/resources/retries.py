@@ -11,9 +11,9 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from kvmha.core.typed_values import INFINITY
-from kvmha.pacemaker.cib.read import Reading
-from kvmha.pacemaker.format_crm_mon import RUNS
-from kvmha.resources.agents.retry import RETRIED
+from kvmha.stack.pacemaker.cib.read import Reading
+from kvmha.stack.pacemaker.format_crm_mon import RUNS
+from kvmha.stack.resources.agents.retry import RETRIED
 
 # What comes of a failure, as codes: Pacemaker is still at it; no node is left to try; the
 # resource runs elsewhere, and may not return; it runs well again where it failed.

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections import Counter
 
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import placement, tiers
-from kvmha.resources.agents.retry import AGENT
-from kvmha.resources.parts import clone, op, values
-from kvmha.resources.storage_watch import watched
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.resources import placement, tiers
+from kvmha.stack.resources.agents.retry import AGENT
+from kvmha.stack.resources.parts import clone, op, values
+from kvmha.stack.resources.storage_watch import watched
 
 RETRY = "kvmha-retry"
 

@@ -6,9 +6,9 @@ from collections.abc import Collection
 
 from kvmha.core.errors import KvmhaError, Problem, Refused
 from kvmha.core.names import vm_name_of
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import room
-from kvmha.resources.transition.proposal import Proposal
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import room
+from kvmha.stack.resources.transition.proposal import Proposal
 
 _STOPPED = "resources//primitive[*/nvpair[@name='target-role'][@value='Stopped']]/@id"
 

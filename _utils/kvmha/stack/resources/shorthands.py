@@ -11,9 +11,12 @@ from __future__ import annotations
 from collections.abc import Collection
 from itertools import chain
 
-from kvmha.pacemaker.schema import Cib, Constraint
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import (
+from kvmha.model.cib import Cib, Constraint
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.volumes import volumes
+from kvmha.stack.resources import (
     fencing,
     lvm,
     placement,
@@ -24,10 +27,7 @@ from kvmha.resources import (
     uplink_watch,
     vms,
 )
-from kvmha.resources.parts import clone, values
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import volumes
-from kvmha.vms.schema import Vm
+from kvmha.stack.resources.parts import clone, values
 
 PARTS = ("fencing", "locking", "filesystems", "vms")
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import lvm
-from kvmha.resources.agents import controld
-from kvmha.resources.agents.filesystem import AGENT
-from kvmha.resources.parts import after, clone, op, values
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.resources import lvm
+from kvmha.stack.resources.agents import controld
+from kvmha.stack.resources.agents.filesystem import AGENT
+from kvmha.stack.resources.parts import after, clone, op, values
 
 # ``-s 0`` is the agent's default. Over TCP, DLM speaks on the first link alone; it takes SCTP by
 # itself only with corosync 2 and its redundant rings (dlm_controld(8), dlm.conf(5)).

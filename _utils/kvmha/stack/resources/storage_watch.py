@@ -7,19 +7,19 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from kvmha.agents.state import STORAGE_LOST
-from kvmha.disks import sources
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import Condition, Rule
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents.storage_watch import AGENT
-from kvmha.resources.parts import clone, op, values
-from kvmha.spec import timeouts
-from kvmha.spec import volumes as spec_volumes
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.lvm.schema import EXCLUSIVE, VolumeGroup
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.schema import Vm
+from kvmha.model import timeouts
+from kvmha.model import volumes as model_volumes
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import Condition, Rule
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage.lvm import EXCLUSIVE, VolumeGroup
+from kvmha.model.vms import Vm
+from kvmha.stack.agents.state import STORAGE_LOST
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.resources.agents.storage_watch import AGENT
+from kvmha.stack.resources.parts import clone, op, values
 
 WATCH = "storage-watch"
 FAMILY = "location-storage-"
@@ -99,10 +99,10 @@ def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
 
 def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list[str]]:
     """Return its volume groups and LUNs. With ``avoid``, ``domain`` may name local disks."""
-    volumes = [spec_volumes.lookup(spec, disk.volume) for disk in vm.disks]
+    volumes = [model_volumes.lookup(spec, disk.volume) for disk in vm.disks]
     luns = [disk.device for disk in vm.disks if disk.device]
-    for source in sources.domain_devices(spec, vm):
-        if volume := spec_volumes.lookup(spec, source.key.removeprefix("/dev/")):
+    for source in disk_sources.domain_devices(spec, vm):
+        if volume := model_volumes.lookup(spec, source.key.removeprefix("/dev/")):
             volumes.append(volume)
         elif source.path.startswith(_SAN_NAMES) and not vm.avoid:
             luns.append(source.path)
@@ -110,7 +110,7 @@ def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list
 
 
 def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
-    volume = spec_volumes.lookup(spec, filesystem.device.removeprefix("/dev/"))
+    volume = model_volumes.lookup(spec, filesystem.device.removeprefix("/dev/"))
     disks = volume.group.devices if volume else (filesystem.device,)
     is_read_only = "ro" in filesystem.options.split(",")
     return Watched(f"fs-{filesystem.name}", disks, () if is_read_only else (filesystem.mount,))
@@ -118,7 +118,7 @@ def _filesystem(spec: ClusterSpec, filesystem: Filesystem) -> Watched:
 
 def _group(group: VolumeGroup) -> Watched:
     exclusive = (
-        spec_volumes.path(f"{group.name}/{volume.name}")
+        model_volumes.path(f"{group.name}/{volume.name}")
         for volume in group.volumes
         if volume.present and group.access_of(volume) == EXCLUSIVE
     )

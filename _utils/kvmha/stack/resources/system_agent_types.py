@@ -8,11 +8,11 @@ from typing import Any
 from kvmha.core import typed_values
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Change
-from kvmha.pacemaker import options as pacemaker_options
-from kvmha.pacemaker.cib.types import Judgement
-from kvmha.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, Vocabulary
-from kvmha.pacemaker.system_agents import AgentUse, Catalogue
-from kvmha.resources.agents import (
+from kvmha.stack.pacemaker import options as pacemaker_options
+from kvmha.stack.pacemaker.agents import AgentUse, Catalogue
+from kvmha.stack.pacemaker.cib.types import Judgement
+from kvmha.stack.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, Vocabulary
+from kvmha.stack.resources.agents import (
     controld,
     filesystem,
     lvmlockd,

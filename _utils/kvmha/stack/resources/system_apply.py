@@ -12,20 +12,19 @@ from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.core.names import VM_PREFIX
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import desired_xml, system_archive, system_cib
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.cib import nodes as cib_nodes
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.system_cib import NOT_RUNNING_HERE, query, require_cib
-from kvmha.resources import shortage
-from kvmha.resources.agents import switch
-from kvmha.resources.system_domains import refuse_second
-from kvmha.resources.transition import outcome
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.proposal import Approval, Proposal, allowing
-from kvmha.resources.transition.system import TRIES, transition
-from kvmha.resources.transition.system_impact import with_impact
+from kvmha.stack.pacemaker import archive, desired_xml, live_cib
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pacemaker.cib import nodes as cib_nodes
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE, query, require_cib
+from kvmha.stack.resources import shortage
+from kvmha.stack.resources.agents import switch
+from kvmha.stack.resources.system_domains import refuse_second
+from kvmha.stack.resources.transition import outcome, simulation
+from kvmha.stack.resources.transition.impact import with_impact
+from kvmha.stack.resources.transition.proposal import Approval, Proposal, allowing
+from kvmha.stack.resources.transition.transition import TRIES, transition
 
 
 def plan(
@@ -71,7 +70,7 @@ def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = Non
     Raises KvmhaError when Pacemaker does not run here and no file is named.
     """
     text = require_cib(runner, cib_file)
-    return system_archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
+    return archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
 
 
 def unmanaged(runner: Runner, desired: DesiredCib) -> tuple[str, ...]:
@@ -133,7 +132,7 @@ def _apply_to_file(edit: _Edit, approved: Approval, path: str) -> Plan:
     for _ in range(TRIES):
         base = require_cib(edit.runner, path)
         approved(done := edit(base).plan)
-        if not done or system_cib.send(edit.runner, base, edit.proposal.new, {"CIB_file": path}):
+        if not done or live_cib.send(edit.runner, base, edit.proposal.new, {"CIB_file": path}):
             return done
     raise KvmhaError(f"{path} was changed by others {TRIES} times", hint="repeat the command")
 
@@ -216,4 +215,4 @@ class _Edit:
         """Return notes about operators' marks; not before a patch, since this reads files."""
         if self.base is None:
             return ()
-        return system_archive.notes(self.base, self.proposal.new, self.desired.tree, live=live)
+        return archive.notes(self.base, self.proposal.new, self.desired.tree, live=live)

@@ -9,7 +9,7 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import once_per_look
 from kvmha.core.names import vm_resource
-from kvmha.resources.domains import PAGE, configs, file_name
+from kvmha.stack.resources.domains import PAGE, configs, file_name
 
 
 def adopted(cib: str) -> dict[str, str]:

@@ -19,20 +19,19 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import settings
-from kvmha.pacemaker.cib.document import DesiredCib, parse
-from kvmha.resources import leaving
-from kvmha.resources import system as resources_system
-from kvmha.resources.agents import switch, system_switch
-from kvmha.resources.desired import without
-from kvmha.resources.shorthands import of_vm
-from kvmha.resources.transition.proposal import no_worse_than
-from kvmha.resources.transition.system import plain, transition
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.pacemaker.cib.document import DesiredCib, parse
+from kvmha.stack.resources import leaving, system_apply
+from kvmha.stack.resources.agents import switch, system_switch
+from kvmha.stack.resources.desired import without
+from kvmha.stack.resources.shorthands import of_vm
+from kvmha.stack.resources.transition.proposal import no_worse_than
+from kvmha.stack.resources.transition.transition import plain, transition
 
 OnProgress = Callable[[str], None]
 
@@ -109,7 +108,7 @@ def plan_vm(
 def _plan(
     runner: Runner, spec: ClusterSpec, vms: Sequence[Vm], desired: DesiredCib, text: str
 ) -> Removal:
-    plan = resources_system.plan(runner, replace(_gone(vms), owners=desired.owners), after=desired)
+    plan = system_apply.plan(runner, replace(_gone(vms), owners=desired.owners), after=desired)
     plan, timeouts = leaving.with_stop_timeouts(plan, parse(text), vms)
     if timeouts:
         edited = switch.edit(text, timeouts)
@@ -125,14 +124,14 @@ def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Pla
     """
     if removal.timeouts:
         change_live = partial(system_switch.apply, runner, removal.timeouts, on_progress)
-        resources_system.apply(runner, removal.timeouts, switch_agents=change_live)
+        system_apply.apply(runner, removal.timeouts, switch_agents=change_live)
     # One change: Pacemaker begins nothing new until the stop that it has begun has ended.
     resources = [vm.resource for vm in removal.vms]
     mark = partial(leaving.stop, vms=removal.vms)
     edit = plain(runner, "stop the absent VMs", mark, *resources)
     stopped = transition(runner, edit, no_worse_than(removal.plan), on_progress)
     running = _running(runner, removal.vms)
-    resources_system.apply(runner, _gone([vm for vm in removal.vms if vm.name not in running]))
+    system_apply.apply(runner, _gone([vm for vm in removal.vms if vm.name not in running]))
     if running:
         hint = "check whether the VM or the cluster is in maintenance: salt NODE pacemaker.marks"
         lines = (f"{name} still runs on {', '.join(hosts)}" for name, hosts in running.items())

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import retries
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import retries
 
 
 def status_and_limits(

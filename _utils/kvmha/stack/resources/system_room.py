@@ -7,15 +7,15 @@ from functools import partial
 from kvmha.core import xml_text
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.pacemaker import system_cib
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import room
-from kvmha.resources import placement
-from kvmha.resources.transition.proposal import Proposal, allowing
-from kvmha.resources.transition.system import transition
-from kvmha.resources.transition.system_simulation import preview
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import live_cib
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import room
+from kvmha.stack.resources import placement
+from kvmha.stack.resources.transition.proposal import Proposal, allowing
+from kvmha.stack.resources.transition.simulation import preview
+from kvmha.stack.resources.transition.transition import transition
 
 _TOLERANCE = 32  # a measurement within this fraction of the record changes nothing
 
@@ -29,7 +29,7 @@ def plan(runner: Runner, spec: ClusterSpec, name: str, memory: int) -> Plan:
     """Return the change of the capacity of this node, which has ``memory`` bytes."""
     if not placement.is_measured(spec):
         return Plan()
-    if base := system_cib.query(runner):
+    if base := live_cib.query(runner):
         return propose(runner, spec, name, memory, base).plan
     mib = placement.capacity(spec, name, memory) >> 20
     begins = placement.is_measured_if_new(spec) and not host.was_node()

@@ -12,17 +12,16 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import settings
-from kvmha.pacemaker.cib.marks import REASONS
-from kvmha.resources import pinning
-from kvmha.resources.transition import consequences
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.outcome import MigrationFailed
-from kvmha.resources.transition.proposal import Proposal, allowing
-from kvmha.resources.transition.system import transition
-from kvmha.resources.transition.system_migrations import ahead_of
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.pacemaker.cib.marks import REASONS
+from kvmha.stack.resources import pinning
+from kvmha.stack.resources.transition import consequences, simulation
+from kvmha.stack.resources.transition.migrations import ahead_of
+from kvmha.stack.resources.transition.outcome import MigrationFailed
+from kvmha.stack.resources.transition.proposal import Proposal, allowing
+from kvmha.stack.resources.transition.transition import transition
 
 
 @dataclass(frozen=True)

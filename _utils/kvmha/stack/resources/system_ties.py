@@ -6,18 +6,18 @@ from collections.abc import Collection, Sequence
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.schema import Cib, Constraint
-from kvmha.resources import system as resources
-from kvmha.resources.desired import of_words
-from kvmha.resources.transition.system import plain, transition
+from kvmha.model.cib import Cib, Constraint
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources import system_apply
+from kvmha.stack.resources.desired import of_words
+from kvmha.stack.resources.transition.transition import plain, transition
 
 
 def tie(runner: Runner, ties: Sequence[Constraint]) -> None:
     """Add or update the constraints ``ties``."""
     if ties and pacemaker.query(runner) is not None:
         desired = of_words(Cib(constraints=tuple(ties)), unmanaged="keep")
-        resources.apply(runner, desired, allow="reload")
+        system_apply.apply(runner, desired, allow="reload")
 
 
 def untie(runner: Runner, whom: str, ids: Collection[str]) -> None:

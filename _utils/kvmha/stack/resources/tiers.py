@@ -10,14 +10,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import Condition, Op, ResourceSet, Rule
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.parts import after, op, values
-from kvmha.resources.placement import apart
-from kvmha.resources.schema_tiers import Tier, Vip, circle
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import Condition, Op, ResourceSet, Rule
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.tiers import Tier, Vip, circle
+from kvmha.model.vms import Vm
+from kvmha.stack.resources.parts import after, op, values
+from kvmha.stack.resources.placement import apart
 
 FAMILIES = ("colocation-tier-", "order-tier-")
 

@@ -10,21 +10,21 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from kvmha.agents.state import HAS_UPLINK
 from kvmha.core import typed_values
 from kvmha.core.names import VM_PREFIX, is_vm_resource, vm_name_of
 from kvmha.core.values import whole_seconds
-from kvmha.host.uplinks import WATCH
-from kvmha.pacemaker.cib.document import UPLINK
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import Condition, Rule
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.agents.uplink_watch import AGENT
-from kvmha.resources.parts import clone, op, values
-from kvmha.schema.xml_fields import scalar_text
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt.schema_networks import BRIDGE, DIRECT
-from kvmha.vms.schema import Vm
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import Condition, Rule
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.xml_fields import scalar_text
+from kvmha.model.vms import Vm
+from kvmha.model.vms.networks import BRIDGE, DIRECT
+from kvmha.stack.agents.state import HAS_UPLINK
+from kvmha.stack.host.format_uplinks import WATCH
+from kvmha.stack.pacemaker.cib.document import UPLINK
+from kvmha.stack.resources.agents.uplink_watch import AGENT
+from kvmha.stack.resources.parts import clone, op, values
 
 # Above stickiness, ``prefer`` and the wishes of placement; below the target of a job, and the pin
 # of a failed migration. It is a bonus, because Pacemaker takes any negative sum for a ban.

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvmha.core.values import whole_seconds
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 
 
 def params(spec: ClusterSpec, vm: Vm) -> dict[str, str]:

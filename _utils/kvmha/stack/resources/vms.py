@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
-from kvmha.agents.state import NO_STARTS
 from kvmha.core.names import VM_PREFIX
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
-from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import Condition, Rule
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import (
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import Condition, Rule
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.xml_fields import scalar_text
+from kvmha.model.storage import Filesystem
+from kvmha.model.vms import Vm
+from kvmha.stack.agents.state import NO_STARTS
+from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP
+from kvmha.stack.resources import (
     fencing,
     lvm,
     migration_time,
@@ -19,13 +23,9 @@ from kvmha.resources import (
     storage_watch,
     vm_monitor,
 )
-from kvmha.resources.agents.virtual_domain import AGENT
-from kvmha.resources.overlay import flatten
-from kvmha.resources.parts import after, op, values
-from kvmha.schema.xml_fields import scalar_text
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.schema import Vm
+from kvmha.stack.resources.agents.virtual_domain import AGENT
+from kvmha.stack.resources.overlay import flatten
+from kvmha.stack.resources.parts import after, op, values
 
 TRANSPORTS = ("ssh", "tcp")
 FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP, AVOID_SICK)

@@ -1,4 +1,4 @@
-"""The steps of each SLS of the nodes; ``kvmha.deployment.stages`` puts them in order."""
+"""The steps of each SLS of the nodes; ``kvmha.stack.stages.stages`` puts them in order."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 
-from kvmha.deployment.steps import Step
-from kvmha.spec import volumes as spec_volumes
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import pool_volumes
+from kvmha.model import volumes as model_volumes
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.volumes import pool_volumes
+from kvmha.stack.stages.steps import Step
 
 # Functions that plan.
 DOMAIN = "libvirt_domain.plan"
@@ -221,7 +221,7 @@ def _volumes(spec: ClusterSpec) -> Iterator[Step]:
             needs=(locks.id,),
             affects_all=True,
         )
-    for name in (volume.name for volume in spec_volumes.volumes(spec) if volume.present):
+    for name in (volume.name for volume in model_volumes.volumes(spec) if volume.present):
         yield _on_storage(
             f"Volume {name} exists",
             "clvm.lv_present",
@@ -233,7 +233,7 @@ def _volumes(spec: ClusterSpec) -> Iterator[Step]:
 
 
 def _filesystems(spec: ClusterSpec) -> Iterator[Step]:
-    volumes = {f"/dev/{volume.name}" for volume in spec_volumes.volumes(spec) if volume.present}
+    volumes = {f"/dev/{volume.name}" for volume in model_volumes.volumes(spec) if volume.present}
     for filesystem in spec.storage.filesystems:
         yield _once(
             f"Filesystem {filesystem.name} is on its disk",
@@ -272,7 +272,7 @@ def vms(spec: ClusterSpec) -> Iterator[Step]:
             {"vm": vm.name},
             needs=(VMS_RUN,),
         )
-    for volume in (volume.name for volume in spec_volumes.volumes(spec) if not volume.present):
+    for volume in (volume.name for volume in model_volumes.volumes(spec) if not volume.present):
         yield _on_storage(
             f"Volume {volume} is removed",
             "clvm.lv_absent",

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from kvmha.deployment import node_steps
-from kvmha.deployment.node_steps import IMPACT, VMS_RUN
-from kvmha.deployment.steps import MasterStep, NodeSls, Stage, Step
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.stages import node_steps
+from kvmha.stack.stages.node_steps import IMPACT, VMS_RUN
+from kvmha.stack.stages.steps import MasterStep, NodeSls, Stage, Step
 
 RESTART = "kvmha.restart_plan"
 VALIDATED = "The cluster is validated"

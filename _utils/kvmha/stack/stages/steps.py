@@ -1,4 +1,4 @@
-"""The kinds of rows in the table of a deployment, which is ``kvmha.deployment.stages``."""
+"""The kinds of rows in the table of a deployment, which is ``kvmha.stack.stages.stages``."""
 
 from __future__ import annotations
 

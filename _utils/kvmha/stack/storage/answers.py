@@ -20,9 +20,9 @@ from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.core.wait import pause
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.host import host
 
 FOLDER = ".kvmha"  # of ours, on each filesystem
 _SHARE = 0.7  # of the time for a check; the rest is for the read that follows

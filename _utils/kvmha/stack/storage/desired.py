@@ -13,7 +13,7 @@ from kvmha.core.consent import NO_NOTE, Loss, Note, Signature, Stamp
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
 
 RESERVED = values.MIB
 BLOCK = 4096

@@ -8,11 +8,10 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.storage import format_health
-from kvmha.storage import system_answers as answers
-from kvmha.storage.format_health import Paths, Unreachable
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.stack.host import host
+from kvmha.stack.storage import answers, format_health
+from kvmha.stack.storage.format_health import Paths, Unreachable
 
 UNREACHABLE = Path("/run/kvmha/storage/unreachable")  # written by the resource storage-watch
 BLOCK = Path("/sys/block")

@@ -9,12 +9,12 @@ from typing import Any
 
 from kvmha.core import files, records, serialize
 from kvmha.core.errors import KvmhaError
-from kvmha.host import system as host
-from kvmha.observing.facts.failover_result import FailoverResult
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_answers as answers
-from kvmha.storage.system_answers import FOLDER
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.fencing.failover_result import FailoverResult
+from kvmha.stack.host import host
+from kvmha.stack.storage import answers
+from kvmha.stack.storage.answers import FOLDER
 
 _LENGTH = 64 * 1024
 

@@ -8,14 +8,14 @@ from typing import TypeVar
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.storage_part import HasStorage
-from kvmha.spec.volumes import lookup
-from kvmha.storage import desired, system
-from kvmha.storage.lvm import system as lvm
-from kvmha.storage.lvm.schema import LogicalVolume
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage.lvm import LogicalVolume
+from kvmha.model.storage_part import HasStorage
+from kvmha.model.volumes import lookup
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.storage import desired, storage
+from kvmha.stack.storage.lvm import lvm
 
 Spec = TypeVar("Spec", bound=HasStorage)
 Maker = Callable[[Runner, Spec, str], Plan]
@@ -26,7 +26,7 @@ def plan(runner: Runner, spec: Spec, name: str, maker: Maker[Spec]) -> Plan:
 
     Of a volume that is yet to be made nothing is looked at: it will be blank.
     """
-    filesystem = system.filesystem(spec, name)
+    filesystem = storage.filesystem(spec, name)
     volume = _hidden(spec, filesystem)
     if volume is not None and not _is_made(runner, volume):
         change = Change(Action.CREATE, desired.address(filesystem), None, desired.text(filesystem))
@@ -40,7 +40,7 @@ def apply(runner: Runner, spec: Spec, name: str, maker: Maker[Spec]) -> Plan:
     A volume that is not active here is left alone once Pacemaker mounts what is on it: it got
     there after the filesystem was made. Raises CommandFailed when another node has it.
     """
-    filesystem = system.filesystem(spec, name)
+    filesystem = storage.filesystem(spec, name)
     volume = _hidden(spec, filesystem)
     if volume is None:
         return maker(runner, spec, name)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from contextlib import suppress
 
 from kvmha.core.errors import KvmhaError
-from kvmha.host import system as host
-from kvmha.host.platforms import Platform
-from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.gfs2 import desired as gfs2_desired
-from kvmha.storage.gfs2 import system as gfs2
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.host import host
+from kvmha.stack.host.platforms import Platform
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.storage.gfs2 import desired as gfs2_desired
+from kvmha.stack.storage.gfs2 import gfs2
 
 
 def tolerated(platform: Platform, spec: ClusterSpec) -> list[str]:

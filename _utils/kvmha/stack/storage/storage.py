@@ -11,14 +11,12 @@ from kvmha.core.consent import NO_NOTE, Note
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_owners as disk_owners
-from kvmha.host import system as host
-from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import desired as storage_desired
-from kvmha.storage.gfs2 import format as gfs2_format
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.disks import blockdev, disk_io, owners
+from kvmha.stack.host import host
+from kvmha.stack.storage import desired as storage_desired
+from kvmha.stack.storage.gfs2 import format as gfs2_format
 
 Volume = TypeVar("Volume")
 
@@ -44,7 +42,7 @@ def of_kind(spec: HasStorage, name: str, kinds: Sequence[str]) -> Filesystem:
 def to_make(spec: HasStorage, name: str, kinds: Sequence[str]) -> Filesystem:
     """Return what ``of_kind`` does; raise Refused where its disk has another use as well."""
     item = of_kind(spec, name, kinds)
-    disk_owners.refuse_doubled(spec, item.device)
+    owners.refuse_doubled(spec, item.device)
     return item
 
 

@@ -8,11 +8,11 @@ from ipaddress import ip_address
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
-from kvmha.disks.sources import key, sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import is_unstable, repeated, repeated_in, sbd_devices, stored_on
-from kvmha.spec.rules import rule
-from kvmha.spec.volumes import path, pool_volumes, volumes
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import is_unstable, repeated, repeated_in, sbd_devices, stored_on
+from kvmha.model.rules import rule
+from kvmha.model.volumes import path, pool_volumes, volumes
+from kvmha.stack.disks.disk_sources import key, sources
 
 # The longest label: ocfs2_fs.h, mkfs.gfs2(8) -t, mkfs.xfs(8) -L, mke2fs(8) -L.
 _LABEL = {"ocfs2": 63, "gfs2": 30, "xfs": 12, "ext4": 16}

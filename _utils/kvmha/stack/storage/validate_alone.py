@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.spec.rules import RULES
+from kvmha.model.rules import RULES
 
 _SHARED_WITH_A_CLUSTER = (
     "node_ids_differ",

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import whole_seconds
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated, repeated_in
-from kvmha.spec.rules import rule
-from kvmha.storage.iscsi.schema import portal
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import repeated, repeated_in
+from kvmha.model.rules import rule
+from kvmha.model.storage.iscsi import portal
 
 _TARGETS = "storage.iscsi.targets"
 _ALIASES = "storage.multipath.aliases"

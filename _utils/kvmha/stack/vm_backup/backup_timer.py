@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.plan import Plan
-from kvmha.host import system_timer as timer
-from kvmha.vm_backup import desired
-from kvmha.vm_backup.desired import TIMER
-from kvmha.vm_backup.system_probe import fault, probe
+from kvmha.stack.host import timer
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup import desired
+from kvmha.stack.vm_backup.desired import TIMER
+from kvmha.stack.vm_backup.probe import fault, probe
 
 _ROOT = Path("/")
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.host.desired_timer import Settings, Timer
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.host.desired_timer import Settings, Timer
 
 TIMER = Timer(
     "kvmha-backups",
     "Scheduled backups of virtual machines",
-    "kvmha.vm_backup.system_timer",
+    "kvmha.unattended.backup_schedule",
     "/etc/kvmha/vm-backups.json",
 )
 TICK_SECONDS = 300

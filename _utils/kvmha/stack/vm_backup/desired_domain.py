@@ -14,20 +14,20 @@ import yaml
 from lxml import etree
 
 from kvmha.core.errors import KvmhaError
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vms.cdrom.desired import BOOT_ORDER, DRIVE
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import generation
-from kvmha.vms.domain import hardware as domain_hardware
-from kvmha.vms.domain.defaults import size_of
-from kvmha.vms.domain.desired import domain_uuid
-from kvmha.vms.domain.desired_hardware import AGENT, add_agent_channel
-from kvmha.vms.domain.format import NAMESPACE, OWNED, Element
-from kvmha.vms.domain.identity import derived_mac
-from kvmha.vms.domain.overlays import base_of
-from kvmha.vms.domain.pillar_entry import PathFacts, snippet
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vm_backup.format_records import SavedDisk
+from kvmha.stack.vms.cdrom.desired import BOOT_ORDER, DRIVE
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import generation
+from kvmha.stack.vms.domain import hardware as domain_hardware
+from kvmha.stack.vms.domain.defaults import size_of
+from kvmha.stack.vms.domain.desired import domain_uuid
+from kvmha.stack.vms.domain.desired_hardware import AGENT, add_agent_channel
+from kvmha.stack.vms.domain.format import NAMESPACE, OWNED, Element
+from kvmha.stack.vms.domain.identity import derived_mac
+from kvmha.stack.vms.domain.overlays import base_of
+from kvmha.stack.vms.domain.pillar_entry import PathFacts, snippet
 
 _WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
 _FIRMWARE = re.compile(

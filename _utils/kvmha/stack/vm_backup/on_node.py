@@ -10,26 +10,25 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
-from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector, vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import is_file_name, rounded_size
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources.agents.virtual_domain import STOCK
-from kvmha.storage import system_answers as answers
-from kvmha.vm_backup.format_records import Identity
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store import system_directory as directory
-from kvmha.vm_backup.store.system_losses import record_loss
-from kvmha.vm_backup.store.system_shelf import Shelf
-from kvmha.vm_backup.store.system_source import holding
-from kvmha.vm_backup.take import system as backup
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms.system_lock import vm_lock
-from kvmha.vms.tasks.system import STALL_SECONDS
-from kvmha.vms.tasks.system_child import Advance, in_child
+from kvmha.stack.node_calls import NodeContext, lasts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources.agents.virtual_domain import STOCK
+from kvmha.stack.storage import answers
+from kvmha.stack.vm_backup.format_records import Identity
+from kvmha.stack.vm_backup.store import directory, store
+from kvmha.stack.vm_backup.store.losses import record_loss
+from kvmha.stack.vm_backup.store.shelf import Shelf
+from kvmha.stack.vm_backup.store.source import holding
+from kvmha.stack.vm_backup.take import take as backup
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms.lock import vm_lock
+from kvmha.stack.vms.tasks.child import Advance, in_child
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS
 
 R = TypeVar("R")
 

@@ -6,14 +6,14 @@ import errno
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
-from kvmha.host import system as host
-from kvmha.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
-from kvmha.vm_backup.store.system_directory import mounted_folder
-from kvmha.vms.tasks.system_child import in_child
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
+from kvmha.stack.vm_backup.store.directory import mounted_folder
+from kvmha.stack.vms.tasks.child import in_child
 
 _SECONDS = 60.0
 # On a full NAS, backups must still begin: they expire old ones. Another probe removes our folder.

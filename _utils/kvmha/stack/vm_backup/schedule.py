@@ -11,11 +11,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, fields
 from datetime import datetime, timedelta
 
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.desired import TICK_SECONDS
-from kvmha.vm_backup.format_records import BACKUP, PROOF, History, Manifest
-from kvmha.vm_backup.schema import VmBackup
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vm_backups import VmBackup
+from kvmha.model.vms import Vm
+from kvmha.stack.vm_backup.desired import TICK_SECONDS
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, History, Manifest
 
 LONGEST_CHAIN = 100  # backups, with the full one
 _PLANNED_CHAIN = 72  # leaves room for those that are taken by hand

@@ -13,9 +13,9 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import BACKUP, PROOF
-from kvmha.vms.system_lock import holder, vm_lock
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF
+from kvmha.stack.vms.lock import holder, vm_lock
 
 _TICKET = ".waiting@"
 _TICKET_SECONDS = 420  # after which its writer counts as dead

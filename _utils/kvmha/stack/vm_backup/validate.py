@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.model.rules import rule
 
 
 @rule("vm_backups.directory", "vms[].backup")

@@ -7,14 +7,14 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_answers as answers
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.desired import DIRECTORY_ERROR, TIMER
-from kvmha.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History
-from kvmha.vms.system_lock import holders
-from kvmha.vms.tasks.record import is_task
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import host
+from kvmha.stack.storage import answers
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR, TIMER
+from kvmha.stack.vm_backup.format_records import BACKUP, HISTORY, SCRATCH, Attempt, History
+from kvmha.stack.vms.lock import holders
+from kvmha.stack.vms.tasks.record import is_task
 
 
 def histories(spec: ClusterSpec) -> dict[str, History]:

@@ -16,17 +16,15 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import derived, once_per_look
 from kvmha.core.plan import Plan
 from kvmha.core.xml_text import select
-from kvmha.disks import sources as disk_sources
-from kvmha.disks import system_owners as disk_owners
-from kvmha.host import system as host
-from kvmha.host import system_homes as homes
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import system_names as names
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import complete, parse_stored
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_places import as_placed, read_xml
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.disks import disk_sources, owners
+from kvmha.stack.host import homes, host
+from kvmha.stack.vms import names
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.desired import complete, parse_stored
+from kvmha.stack.vms.places import as_placed, read_xml
 
 _UUID, _MAC, _DISK = "UUID", "MAC address", "disk"
 _SHARED = "boolean(readonly or shareable or @device='cdrom' or @device='floppy')"
@@ -117,7 +115,7 @@ def _rivals(spec: ClusterSpec, others: list[_Owner], claim: _Claim) -> Iterator[
 def _collide(spec: ClusterSpec, one: _Claim, other: _Claim) -> bool:
     if one.kind != other.kind or (one.is_shared and other.is_shared):
         return False
-    return disk_owners.overlap(spec, one.value, other.value) if one.kind == _DISK else one == other
+    return owners.overlap(spec, one.value, other.value) if one.kind == _DISK else one == other
 
 
 def _hint(spec: ClusterSpec, vm: Vm, owner: _Owner, claim: _Claim, *, is_new: bool) -> str:

@@ -12,10 +12,10 @@ from collections.abc import Iterator
 
 from kvmha.core.plan import Change
 from kvmha.core.values import duration, whole_seconds
-from kvmha.resources.vm_monitor import path
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_monitor import Monitor, place_of
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.vms.monitor import Monitor, place_of
+from kvmha.stack.resources.vm_monitor import path
 
 __all__ = ["changes", "path", "script"]
 

@@ -12,10 +12,10 @@ from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
-from kvmha.host import system_room as room
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.tasks.system import STALL_SECONDS, Task
+from kvmha.stack.host import room
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
 
 RECORD = ".relocation.json"
 # With owner and SELinux label, but without the attributes in which libvirt counts a file's users.

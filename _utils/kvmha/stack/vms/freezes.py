@@ -18,10 +18,10 @@ from kvmha.core import files, printable
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
-from kvmha.vms import system_stalls as stalls
-from kvmha.vms.domain.format import Element
-from kvmha.vms.libvirt.system_virsh import Virsh, failed
-from kvmha.vms.schema import Vm
+from kvmha.model.vms import Vm
+from kvmha.stack.vms import stalls
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.libvirt.virsh import Virsh, failed
 
 SECONDS = 600  # Windows' agent allows a minute for each stage of VSS
 THAW_PAUSES = (0, 2, 10)  # seconds before each repetition

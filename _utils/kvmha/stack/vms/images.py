@@ -19,9 +19,9 @@ from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
-from kvmha.host import system_room as room
-from kvmha.vms.format_image import HEADER, Image, identify, is_whole_qcow2
-from kvmha.vms.guard import system as guard
+from kvmha.stack.host import room
+from kvmha.stack.vms.format_image import HEADER, Image, identify, is_whole_qcow2
+from kvmha.stack.vms.guard import guard
 
 _BLOCK = values.MIB
 _ZEROS = bytes(_BLOCK)

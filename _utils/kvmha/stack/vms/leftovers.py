@@ -11,18 +11,18 @@ from kvmha.core.errors import Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks.sources import sources
-from kvmha.host import system as host
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.system_lock import refuse_busy
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.stack.disks.disk_sources import sources
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.guard import chains
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import refuse_busy
+from kvmha.stack.vms.snapshots import layers
 
 
 def folders(spec: ClusterSpec) -> list[Path]:

@@ -16,8 +16,8 @@ from kvmha.core.errors import TimedOut
 from kvmha.core.memo import once
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
-from kvmha.history import caller
-from kvmha.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way, is_blocking
+from kvmha.stack.history import caller
+from kvmha.stack.vms.tasks.record import GIVING_WAY, busy, cancellation, gives_way, is_blocking
 
 _WAIT_SECONDS = 10.0
 _USER = "\nuser\t"  # a line of its own: the first one identifies the job

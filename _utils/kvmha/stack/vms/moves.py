@@ -19,24 +19,20 @@ from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.host import system_room as room
-from kvmha.resources.system_ties import tie, untie
-from kvmha.resources.vms import on_filesystem
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
-from kvmha.vms import system_leftovers as leftovers
-from kvmha.vms import system_places as places
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import overlays
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt.format_virsh import Block
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.system_places import Copy
-from kvmha.vms.tasks.system import STALL_SECONDS, Task
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host, room
+from kvmha.stack.resources.system_ties import tie, untie
+from kvmha.stack.resources.vms import on_filesystem
+from kvmha.stack.vms import images, leftovers, places, vm_disks
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.format_virsh import Block
+from kvmha.stack.vms.places import Copy
+from kvmha.stack.vms.snapshots import layers
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
 
 
 @dataclass(frozen=True)

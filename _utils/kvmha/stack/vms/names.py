@@ -9,8 +9,8 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import Refused
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 
 RECORD = ".rename.json"
 HOW_TO = "docs/how-to/rename-vm.md"

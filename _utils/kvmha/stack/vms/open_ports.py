@@ -7,9 +7,9 @@ from collections.abc import Iterator, Mapping
 from itertools import pairwise
 
 from kvmha.core.errors import Problem
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.desired_xml import encode
-from kvmha.vms.domain.format import Element
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vms.domain.desired_xml import encode
+from kvmha.stack.vms.domain.format import Element
 
 _SERIAL = "devices/*[self::serial or self::console][@type='tcp']/source[@mode='bind']"
 _ARGUMENTS = "*[local-name()='commandline']/*[local-name()='arg']/@value"

@@ -7,12 +7,12 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.disks.sources import sources
-from kvmha.host import system_homes as homes
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.overlays import base_of
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.disks.disk_sources import sources
+from kvmha.stack.host import homes
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.overlays import base_of
 
 DEFINITIONS = Path("/etc/libvirt/qemu")
 _SOURCES = "devices/disk[not(readonly)]/source/@*[name()='file' or name()='dev' or name()='volume']"

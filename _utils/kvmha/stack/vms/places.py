@@ -14,20 +14,19 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.memo import derived, once_per_look
 from kvmha.core.xml_text import select
-from kvmha.disks.sources import path_of, sources
-from kvmha.host import system_homes as homes
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
-from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.cdrom.places import is_within, mounts
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import parse_stored
-from kvmha.vms.domain.desired_disks import driver_type, new_format, stem
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.identity import identified
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks.disk_sources import path_of, sources
+from kvmha.stack.host import homes
+from kvmha.stack.vms import images, vm_disks
+from kvmha.stack.vms.cdrom import desired as cdrom
+from kvmha.stack.vms.cdrom.places import is_within, mounts
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.desired import parse_stored
+from kvmha.stack.vms.domain.desired_disks import driver_type, new_format, stem
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.identity import identified
 
 MOVING = ".moving.json"
 _GUIDE = "see docs/how-to/vm-disks.md#convert-a-disk"

@@ -7,7 +7,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.host.system_processes import handles, link, processes
+from kvmha.stack.host.processes import handles, link, processes
 
 _LIBVIRTS = Path("/run/libvirt/qemu")  # libvirt keeps a file NAME.pid of each domain there
 _EMULATORS = ("qemu-system-", "qemu-kvm")

@@ -9,28 +9,23 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_io as disk_io
-from kvmha.disks.sources import path_of
-from kvmha.host import system_homes as homes
-from kvmha.host import system_room as room
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import volumes
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_lock as lock
-from kvmha.vms import system_move as moves
-from kvmha.vms import system_places as places
-from kvmha.vms.domain import overlays
-from kvmha.vms.libvirt.format_virsh import Block
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
-from kvmha.vms.snapshots import system as snapshots
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots.format_catalogue import DELETE
-from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import DISK_MOVE, is_blocking
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.model.volumes import volumes
+from kvmha.stack.disks import disk_io
+from kvmha.stack.disks.disk_sources import path_of
+from kvmha.stack.host import homes, room
+from kvmha.stack.vms import lock, moves, places, vm_disks
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.format_virsh import Block
+from kvmha.stack.vms.snapshots import catalogues, snapshots
+from kvmha.stack.vms.snapshots.format_catalogue import DELETE
+from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import DISK_MOVE, is_blocking
 
 _LIVE = Disruption.RELOAD
 

@@ -13,17 +13,17 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import build
-from kvmha.vms.domain.desired_disks import SEED, seed_drives, seed_path
-from kvmha.vms.domain.merge import owned
-from kvmha.vms.domain.overlays import target_of
-from kvmha.vms.libvirt.desired import RUNNING
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import is_blocked
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.vms import vm_disks
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import build
+from kvmha.stack.vms.domain.desired_disks import SEED, seed_drives, seed_path
+from kvmha.stack.vms.domain.merge import owned
+from kvmha.stack.vms.domain.overlays import target_of
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.desired import RUNNING
+from kvmha.stack.vms.lock import is_blocked
 
 _RELEASE_SECONDS = 30
 

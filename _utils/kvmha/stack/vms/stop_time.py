@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.vms.schema import Vm
+from kvmha.model.vms import Vm
 
 
 def of_vm(vm: Vm) -> int:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvmha.agents.state import UNCHECKED
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document, history
+from kvmha.stack.agents.state import UNCHECKED
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document, history
 
 LONGEST_SECONDS = 24 * 3600
 

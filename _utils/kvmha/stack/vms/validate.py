@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known, repeated, repeated_in
-from kvmha.spec.rules import rule
-from kvmha.vms.libvirt.schema_networks import BRIDGE
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known, repeated, repeated_in
+from kvmha.model.rules import rule
+from kvmha.model.vms.networks import BRIDGE
 
 _MAC = re.compile(r"[0-9a-f]{2}(:[0-9a-f]{2}){5}\Z", re.IGNORECASE)
 _INTERFACE_NAME = 15

@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.disks.sources import Source, sources, target_names
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.spec.rules import rule
-from kvmha.vms.cdrom import places
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.model.rules import rule
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks.disk_sources import Source, sources, target_names
+from kvmha.stack.vms.cdrom import places
 
 _CHECKSUM = re.compile(r"(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})\Z", re.IGNORECASE)
 _REACHABLE = ("salt://", "http://", "https://", "/")

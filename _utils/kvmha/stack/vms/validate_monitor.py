@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import duration
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rules import rule
-from kvmha.vms.schema_monitor import Monitor, place_of
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rules import rule
+from kvmha.model.vms.monitor import Monitor, place_of
 
 
 @rule("vms[].monitor")

@@ -22,19 +22,15 @@ from kvmha.core import consent, files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.disks import sources as disk_sources
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_owners as disk_owners
-from kvmha.disks.samples import PAGE
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain.desired_disks import Written
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
-from kvmha.vms.system_lock import vm_lock
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks import blockdev, disk_io, disk_sources, identity, owners
+from kvmha.stack.disks.samples import PAGE
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import desired_disks as domain_disks
+from kvmha.stack.vms.domain.desired_disks import Written
+from kvmha.stack.vms.lock import vm_lock
 
 _MAKERS = (("xorriso", "-as", "mkisofs"), ("genisoimage",), ("mkisofs",))
 _EPOCH = "315532800"  # 1980: a medium is the same, whenever it is written
@@ -48,7 +44,7 @@ def observe(
     ``texts`` are the files of its seed, fetched. The filesystem of ``vm`` has to be mounted.
     Raises Refused where a disk is not its own: see ``disk_owners``.
     """
-    disk_owners.refuse(spec, vm)
+    owners.refuse(spec, vm)
     record = _read_record(spec, vm)
     blocks = {
         disk.place: _observe_block(runner, spec, vm, disk) for disk in domain_disks.block_disks(vm)

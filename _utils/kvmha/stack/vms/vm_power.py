@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.in_parallel import at_once
@@ -18,21 +17,20 @@ from kvmha.core.names import vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import history, settings
-from kvmha.resources import retries
-from kvmha.resources.transition import consequences
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.proposal import Proposal, allowing, no_worse_than
-from kvmha.resources.transition.system import transition
-from kvmha.vms import stop_time
-from kvmha.vms import system_lock as lock
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots.format_catalogue import REVERT
-from kvmha.vms.tasks.record import cancellation, gives_way
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import history, settings
+from kvmha.stack.resources import retries
+from kvmha.stack.resources.transition import consequences, simulation
+from kvmha.stack.resources.transition.proposal import Proposal, allowing, no_worse_than
+from kvmha.stack.resources.transition.transition import transition
+from kvmha.stack.vms import lock, stop_time
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
+from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.snapshots.format_catalogue import REVERT
+from kvmha.stack.vms.tasks.record import cancellation, gives_way
 
 _NOTHING = Plan()
 _LOCK_SECONDS = 5.0

@@ -8,15 +8,14 @@ from functools import cache
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import format_tools
-from kvmha.corosync.system import cancel_wait_for_all
+from kvmha.model.rule_helpers import known
 from kvmha.observing.problems import waiting
-from kvmha.operations.maintenance import system_services as services
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_poweroff as poweroff
-from kvmha.pacemaker.format_crm_mon import ClusterState
-from kvmha.spec.rule_helpers import known
+from kvmha.stack.corosync import format_tools
+from kvmha.stack.corosync.corosync import cancel_wait_for_all
+from kvmha.stack.pacemaker import cluster_services, pacemaker
+from kvmha.stack.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.resources import system_standby as standby
+from kvmha.unattended import poweroff_request
 
 _SECONDS = 600
 
@@ -35,8 +34,8 @@ def require_status(runner: Runner) -> ClusterState:
 
 def obstacle(runner: Runner, node: str, status: ClusterState) -> str:
     """Return why no VM can start, with the next step; nothing if they can."""
-    if node in poweroff.requests(status):
-        return f"the cluster is powering off (hint: journalctl -u {poweroff.UNIT})"
+    if node in poweroff_request.requests(status):
+        return f"the cluster is powering off (hint: journalctl -u {poweroff_request.UNIT})"
     if not status["quorate"]:
         if absent := _awaited(runner, status):
             return str(waiting.problem(node, absent))
@@ -62,7 +61,7 @@ def _awaited(runner: Runner, status: ClusterState) -> list[str]:
 def start(runner: Runner, node: str, tell: Callable[[str], None]) -> list[str]:
     """Undo ``kvmha.stop`` on this host; let the VMs start once there is quorum."""
     tell("starting the cluster services")
-    services.release(runner)
+    cluster_services.release(runner)
     runner.run(["systemctl", "start", "--no-block", "pacemaker"])
     tell_once = cache(tell)
 

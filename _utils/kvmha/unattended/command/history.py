@@ -11,12 +11,12 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from kvmha.core.errors import Refused
-from kvmha.history import caller
-from kvmha.history.entry import COMMAND, REFUSED
-from kvmha.history.query import Query, lines
-from kvmha.history.system_recording import local_user, on_host
-from kvmha.notifications import system_history as history
-from kvmha.pacemaker.poweroff_verb import OWN_PART
+from kvmha.stack.history import caller
+from kvmha.stack.history.entry import COMMAND, REFUSED
+from kvmha.stack.history.query import Query, lines
+from kvmha.stack.history.recording import local_user, on_host
+from kvmha.stack.notifications import node_history
+from kvmha.unattended.poweroff_verb import OWN_PART
 
 _UNRECORDED = ("vms", "history", OWN_PART)
 
@@ -24,7 +24,7 @@ _UNRECORDED = ("vms", "history", OWN_PART)
 def listing(root: Path, names: str, since: str, until: str) -> list[str]:
     """Return this host's copy of the history as a table. It needs no running cluster."""
     query = Query.parse(names.replace(",", " ").split(), since, until, time.time())
-    return lines(history.read(query, root), query.since)
+    return lines(node_history.read(query, root), query.since)
 
 
 @contextmanager

@@ -11,14 +11,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.command import system_cluster, system_history, system_poweroff, system_vms
-from kvmha.command.verbs import host_parser
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.notifications import system_outbox as outbox
-from kvmha.pacemaker.poweroff_verb import OWN_PART
-from kvmha.pacemaker.system_poweroff import accepted
+from kvmha.stack.notifications import outbox
+from kvmha.unattended.command import cluster, history, poweroff, vms
+from kvmha.unattended.command.verbs import host_parser
+from kvmha.unattended.poweroff_request import accepted
+from kvmha.unattended.poweroff_verb import OWN_PART
 
 
 def _node(root: Path) -> str:
@@ -39,24 +39,24 @@ def _perform(given: argparse.Namespace, runner: Runner, root: Path) -> list[str]
     lines: list[str] = []
     match given.command:
         case "vms":
-            lines = system_vms.listing(runner, node)
+            lines = vms.listing(runner, node)
         case "history":
-            lines = system_history.listing(root, given.vm, given.since, given.until)
+            lines = history.listing(root, given.vm, given.since, given.until)
         case "start-vm":
-            lines = system_vms.start(runner, node, given.vm, _tell)
+            lines = vms.start(runner, node, given.vm, _tell)
         case "stop-vm":
-            lines = system_vms.stop(runner, node, given.vm, _tell, test=given.test)
+            lines = vms.stop(runner, node, given.vm, _tell, test=given.test)
         case "start":
-            lines = system_cluster.start(runner, node, _tell)
+            lines = cluster.start(runner, node, _tell)
         case "continue-without":
             hosts, is_off = given.hosts, given.is_off
-            lines = system_cluster.continue_without(runner, node, hosts, _tell, is_off=is_off)
+            lines = cluster.continue_without(runner, node, hosts, _tell, is_off=is_off)
         case "poweroff" if given.yes:
-            lines = system_poweroff.begin(runner, root, node, given.within)
+            lines = poweroff.begin(runner, root, node, given.within)
         case "poweroff":
-            lines = system_poweroff.preview(runner, node, given.within)
+            lines = poweroff.preview(runner, node, given.within)
         case _ if request := accepted(root):
-            system_poweroff.Shutdown(runner, root, node, request).run()
+            poweroff.Shutdown(runner, root, node, request).run()
     return lines
 
 
@@ -66,7 +66,7 @@ def main(argv: Sequence[str], runner: Runner, root: Path) -> int:
     try:
         if os.geteuid() != root.stat().st_uid:
             raise KvmhaError("this command needs root", hint="run it with sudo")
-        with system_history.recorded(argv, given, root):
+        with history.recorded(argv, given, root):
             lines = _perform(given, runner, root)
         for line in lines:
             _tell(line)

@@ -11,24 +11,24 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.agents.state import POWEROFF
-from kvmha.command.timetable import Timetable
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
 from kvmha.core.names import vm_name_of
 from kvmha.core.runner import Runner
 from kvmha.core.values import age
 from kvmha.core.wait import pause
-from kvmha.fencing.system_watchdog import nowayout
-from kvmha.notifications import system_outbox as outbox
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_poweroff as poweroff
-from kvmha.pacemaker.system_poweroff import Request
-from kvmha.storage.system_lockspaces import lockspaces
-from kvmha.vm_backup.desired import TIMER
-from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.system_processes import guest_processes
-from kvmha.vms.tasks import system as tasks
+from kvmha.stack.agents.state import POWEROFF
+from kvmha.stack.fencing.watchdog import nowayout
+from kvmha.stack.notifications import outbox
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.storage.lockspaces import lockspaces
+from kvmha.stack.vm_backup.desired import TIMER
+from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.processes import guest_processes
+from kvmha.stack.vms.tasks import tasks
+from kvmha.unattended import poweroff_request
+from kvmha.unattended.command.timetable import Timetable
+from kvmha.unattended.poweroff_request import Request
 
 log = logging.getLogger(__name__)
 
@@ -52,14 +52,14 @@ def preview(runner: Runner, node: str, seconds: int) -> list[str]:
 
 def begin(runner: Runner, root: Path, node: str, seconds: int) -> list[str]:
     """Hand the power-off to systemd, without waiting for Pacemaker or anything else."""
-    now, earlier = int(time.time()), poweroff.accepted(root)
+    now, earlier = int(time.time()), poweroff_request.accepted(root)
     asked = Request(now + seconds, now)
-    request = poweroff.accept(runner, root, asked)
+    request = poweroff_request.accept(runner, root, asked)
     left = age(seconds if request == asked else request.left())
     sentence = f"All VMs and hosts that {node} can reach are powering off, within {left}."
     if not earlier:
         outbox.post("powering_off", sentence, root=root)
-    return [sentence, f"To watch: journalctl -f -u {poweroff.UNIT}"]
+    return [sentence, f"To watch: journalctl -f -u {poweroff_request.UNIT}"]
 
 
 @dataclass
@@ -112,7 +112,7 @@ class Shutdown:
 
     def _hurry_guests(self) -> None:
         """Do what the timetable demands, whatever Pacemaker does."""
-        latest = poweroff.accepted(self.root) or self.request
+        latest = poweroff_request.accepted(self.root) or self.request
         if latest != self.request and latest.left() < self.request.left():
             self.request, self._sent = latest, {}
         now, guests = self.request.now(), dict(self.guests())
@@ -140,7 +140,7 @@ class Shutdown:
         guests = dict(self.guests())
         self._tell("shutdown", guests.keys() - _stopped_by_pacemaker(status))
         is_late = self.request.now() >= self._times.stop_pacemaker
-        awaited = {self.node, *(() if is_late else poweroff.requests(status))}
+        awaited = {self.node, *(() if is_late else poweroff_request.requests(status))}
         if (
             guests
             or awaited & _busy(status)
@@ -154,18 +154,18 @@ class Shutdown:
 
     def _park_nodes(self, status: Mapping[str, Any]) -> bool:
         """Pass the request on, and then keep VMs from starting; return True when both are done."""
-        asked, online = poweroff.requests(status), _online(status)
+        asked, online = poweroff_request.requests(status), _online(status)
         if not status["dc"] or self.node not in online:
             return self.request.now() >= self._times.ignore_tiers
         if self.node not in asked or max(asked.values()) > self.request:
-            poweroff.set_together(self.runner, online, POWEROFF, str(self.request))
+            poweroff_request.set_together(self.runner, online, POWEROFF, str(self.request))
             return False
         # Without quorum, DLM would block the unmount, and its timeout would reset the host.
         is_frozen = not status["quorate"] and status["options"].get("no_quorum_policy") == "freeze"
         state = "maintenance" if is_frozen else "standby"
         if all(status["nodes"][name][state] for name in asked):
             return True
-        poweroff.set_together(self.runner, asked, state, "true")
+        poweroff_request.set_together(self.runner, asked, state, "true")
         return False
 
     def _all_have_left(self) -> bool:

@@ -8,8 +8,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from kvmha import __version__
-from kvmha.command.timetable import LONGEST, SHORTEST
 from kvmha.core.values import milliseconds
+from kvmha.unattended.command.timetable import LONGEST, SHORTEST
 
 
 @dataclass(frozen=True)

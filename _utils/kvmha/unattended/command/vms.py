@@ -6,20 +6,20 @@ from collections.abc import Callable, Mapping
 from pathlib import PurePath
 from typing import Any
 
-from kvmha.command.system_cluster import obstacle, require_status
 from kvmha.core.errors import Refused
 from kvmha.core.in_parallel import at_once
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Disruption
 from kvmha.core.printable import table
 from kvmha.core.runner import Runner
-from kvmha.jobs import system_vm_power as vm_power
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import domains
-from kvmha.spec.rule_helpers import known
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_lock import vm_locks
+from kvmha.model.rule_helpers import known
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import domains
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import vm_locks
+from kvmha.unattended.command.cluster import obstacle, require_status
 
 _LIBVIRT_SECONDS = 5.0
 

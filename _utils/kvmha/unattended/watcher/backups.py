@@ -13,20 +13,19 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.host import system_timer as timer
-from kvmha.host.desired_timer import Settings
-from kvmha.host.system_homes import housed
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
-from kvmha.notifications.look import Look
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.problems.backups import of_vm
-from kvmha.pacemaker.format_crm_mon import ClusterState
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.desired import TIMER
-from kvmha.vm_backup.format_records import History
-from kvmha.vms import system_backup_state as backup_state
+from kvmha.stack.host import host, timer
+from kvmha.stack.host.desired_timer import Settings
+from kvmha.stack.host.homes import housed
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
+from kvmha.stack.notifications.look import Look
+from kvmha.stack.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.vm_backup.desired import TIMER
+from kvmha.stack.vm_backup.format_records import History
+from kvmha.stack.vms import backup_state
 
 log = logging.getLogger(__name__)
 

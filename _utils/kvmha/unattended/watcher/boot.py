@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.host.system_boot import reason
-from kvmha.notifications.condition import Condition
+from kvmha.stack.host.boot import reason
+from kvmha.stack.notifications.condition import Condition
 
 
 def conditions(_runner: Runner, root: Path, _status: Mapping[str, Any]) -> list[Condition]:

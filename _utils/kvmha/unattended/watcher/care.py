@@ -7,16 +7,14 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from kvmha.agents.state import SICK
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.host_health import system_daemons as daemons
-from kvmha.host_health import system_disks as disks
-from kvmha.host_health import system_marks as marks
-from kvmha.host_health.system import examine
-from kvmha.host_health.system_guests import Guests
-from kvmha.host_health.verdict import Verdict
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
+from kvmha.stack.agents.state import SICK
+from kvmha.stack.host_health import daemons, disks, marks
+from kvmha.stack.host_health.examination import examine
+from kvmha.stack.host_health.verdict import Verdict
+from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
+from kvmha.unattended.watcher.guests import Guests
 
 log = logging.getLogger(__name__)
 _EXAMINE, _OTHERS = 5.0, 60.0  # seconds between two checks

@@ -14,11 +14,10 @@ from urllib.parse import urlsplit
 
 from kvmha.core import printable
 from kvmha.core.secrets import without_values
-from kvmha.notifications import format_message
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.desired import Settings
-from kvmha.notifications.format_message import Message
-from kvmha.notifications.schema import WEBHOOK, Mail
+from kvmha.model.notifications import WEBHOOK, Mail
+from kvmha.stack.notifications import format_message, outbox
+from kvmha.stack.notifications.desired import Settings
+from kvmha.stack.notifications.format_message import Message
 
 log = logging.getLogger(__name__)
 

@@ -8,17 +8,16 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from kvmha.agents.state import RUN
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.printable import some
 from kvmha.core.runner import Runner
-from kvmha.host_health import system_daemons as daemons
-from kvmha.host_health.verdict import Fault
-from kvmha.vms.leases import system_keeper as keeper
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt import system_virtlogd as virtlogd
-from kvmha.vms.libvirt.desired import LOCKD_CONF
+from kvmha.stack.agents.state import RUN
+from kvmha.stack.host_health import daemons
+from kvmha.stack.host_health.verdict import Fault
+from kvmha.stack.vms.leases import keeper, virtlockd
+from kvmha.stack.vms.libvirt import virtlogd
+from kvmha.stack.vms.libvirt.desired import LOCKD_CONF
 
 log = logging.getLogger(__name__)
 

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kvmha.core.runner import Runner
-from kvmha.host_health.system_disks import used_shares
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.system_care import Care
-from kvmha.pacemaker.format_crm_mon import ClusterState
-from kvmha.storage.format_health import FILLING
+from kvmha.stack.host_health.disks import used_shares
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.storage.format_health import FILLING
+from kvmha.unattended.watcher.care import Care
 
 HOST_SICK, SYSTEM_DISK_FILLING = "host_sick", "system_disk_filling"
 _RELIEVED = 0.85  # used share

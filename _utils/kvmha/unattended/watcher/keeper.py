@@ -6,11 +6,11 @@ import time
 from pathlib import Path
 
 from kvmha.core.runner import Runner
-from kvmha.history.system_exchange import Exchange
-from kvmha.history.system_recording import end_killed
-from kvmha.history.system_store import Store
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.system_history import MESSAGES, converted_events
+from kvmha.stack.history.exchange import Exchange
+from kvmha.stack.history.recording import end_killed
+from kvmha.stack.history.store import Store
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.node_history import MESSAGES, converted_events
 
 
 class Keeper:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from kvmha.history.entry import MOVED, STARTED, STOPPED
-from kvmha.notifications.events import VM_FAILED, Event, Memory
-from kvmha.notifications.look import Look
+from kvmha.stack.history.entry import MOVED, STARTED, STOPPED
+from kvmha.stack.notifications.events import VM_FAILED, Event, Memory
+from kvmha.stack.notifications.look import Look
 
 
 def movements(look: Look, memory: Memory) -> list[Event]:

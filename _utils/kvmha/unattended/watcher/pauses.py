@@ -8,10 +8,10 @@ from typing import Any
 
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.system_space import VM_PAUSED
-from kvmha.vms import system_paused
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.vms import paused
+from kvmha.unattended.watcher.space import VM_PAUSED
 
 _LASTING_SECONDS = 60.0  # jobs pause a guest for less
 
@@ -30,6 +30,6 @@ def conditions(_runner: Runner, root: Path, status: Mapping[str, Any]) -> list[C
             after=_LASTING_SECONDS,
             is_local=True,
         )
-        for vm, cause in system_paused.by_other_causes(root).items()
+        for vm, cause in paused.by_other_causes(root).items()
         if vm_resource(vm) in resources
     ]

@@ -10,18 +10,18 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.agents.state import USED
 from kvmha.core import files, xml_text
 from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.condition import Condition
-from kvmha.pacemaker import format_attrd as attrd
-from kvmha.storage.format_health import FILLING
-from kvmha.storage.system_health import used_share
-from kvmha.vms import system_paused
+from kvmha.stack.agents.state import USED
+from kvmha.stack.host import host
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.pacemaker import format_attrd as attrd
+from kvmha.stack.storage.format_health import FILLING
+from kvmha.stack.storage.health import used_share
+from kvmha.stack.vms import paused
 
 log = logging.getLogger(__name__)
 
@@ -60,12 +60,12 @@ def _filling(root: Path) -> Iterator[Condition]:
 
 @functools.lru_cache(maxsize=1)
 def _read_paused(root: Path, _version: float) -> tuple[str, ...]:
-    return system_paused.by_io_error(root)
+    return paused.by_io_error(root)
 
 
 def _paused(root: Path, node: str) -> Iterator[Condition]:
     folder, now = files.below(root, _PAUSED), time.monotonic()
-    for vm in _read_paused(root, system_paused.version(root)):
+    for vm in _read_paused(root, paused.version(root)):
         files.write(folder / vm, str(now))
     for vm, seen in _records(root, _PAUSED).items():
         if now > float(seen) + STEADY_SECONDS:

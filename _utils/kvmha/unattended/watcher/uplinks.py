@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.agents.state import UPLINK_REPORT
 from kvmha.core.runner import Runner
-from kvmha.host.system_uplinks import reported
-from kvmha.host.uplinks import CLONE, LinkFault, faults
-from kvmha.notifications.condition import Condition
+from kvmha.stack.agents.state import UPLINK_REPORT
+from kvmha.stack.host.format_uplinks import CLONE, LinkFault, faults
+from kvmha.stack.host.uplinks import reported
+from kvmha.stack.notifications.condition import Condition
 
 UPLINK_LOST, BOND_MEMBER_LOST = "uplink_lost", "bond_member_lost"
 _ALL_REPORTED = 15.0  # seconds until the other hosts on the same switch have reported, too

@@ -1,6 +1,6 @@
 """The service ``kvmha-notifications``: it watches the cluster and its host, and sends messages.
 
-It needs neither Salt nor shared storage: ``python -m kvmha.notifications.system_watcher [ROOT]``.
+It needs neither Salt nor shared storage: ``python -m kvmha.unattended.watcher.watcher [ROOT]``.
 """
 
 from __future__ import annotations
@@ -18,36 +18,30 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
 
-from kvmha.agents.state import STORAGE_REPORT
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
-from kvmha.history.entry import STOPPED
-from kvmha.host.system_memory import counted
-from kvmha.notifications import (
-    system_backups,
-    system_boot,
-    system_pauses,
-    system_space,
-    system_uplinks,
-)
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.desired import NAME, Settings
-from kvmha.notifications.events import BACKUP_FAILED, FREEZE_FAILED, VM_FAILED, Event, Memory
-from kvmha.notifications.look import Look
-from kvmha.notifications.movements import movements
-from kvmha.notifications.state import BATTERY, State
-from kvmha.notifications.system_care import Care
-from kvmha.notifications.system_delivery import Courier
-from kvmha.notifications.system_host import Host
-from kvmha.notifications.system_keeper import Keeper
-from kvmha.notifications.system_state import STATE, read_state
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_poweroff
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
+from kvmha.stack.agents.state import STORAGE_REPORT
+from kvmha.stack.history.entry import STOPPED
+from kvmha.stack.host.memory import counted
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.notifications.desired import NAME, Settings
+from kvmha.stack.notifications.events import BACKUP_FAILED, FREEZE_FAILED, VM_FAILED, Event, Memory
+from kvmha.stack.notifications.look import Look
+from kvmha.stack.notifications.state import BATTERY, State
+from kvmha.stack.notifications.state_file import STATE, read_state
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
+from kvmha.unattended import poweroff_request
+from kvmha.unattended.watcher import backups, boot, pauses, space, uplinks
+from kvmha.unattended.watcher.care import Care
+from kvmha.unattended.watcher.delivery import Courier
+from kvmha.unattended.watcher.host import Host
+from kvmha.unattended.watcher.keeper import Keeper
+from kvmha.unattended.watcher.movements import movements
 
 log = logging.getLogger(__name__)
 
@@ -61,12 +55,12 @@ _ROOM = 16 << 20  # bytes; some filesystems refuse writes before they are full
 # While it returns None, its problems neither begin nor end.
 Source = Callable[[Runner, Path, ClusterState], Sequence[Condition] | None]
 SOURCES: tuple[Source, ...] = (
-    system_backups.of_directory,
-    system_backups.of_histories,
-    system_boot.conditions,
-    system_pauses.conditions,
-    system_space.conditions,
-    system_uplinks.conditions,
+    backups.of_directory,
+    backups.of_histories,
+    boot.conditions,
+    pauses.conditions,
+    space.conditions,
+    uplinks.conditions,
 )
 
 
@@ -138,10 +132,10 @@ class Watcher:
         if not status["running"]:
             self._memory = Memory(since=began)
         try:
-            system_poweroff.follow(self._runner, self._root, settings.node, status)
+            poweroff_request.follow(self._runner, self._root, settings.node, status)
         except (KvmhaError, OSError) as error:
             log.error("cannot follow the request to power off: %s", error)
-        if files.below(self._root, system_poweroff.FLAG).exists():
+        if files.below(self._root, poweroff_request.FLAG).exists():
             self._state.stopping = BATTERY
         else:
             self._look(settings, status, reports)

@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.corosync import system_authkey as authkey
-from kvmha.pillar import load
-from kvmha.salt_adapter import system_members as members
-from kvmha.spec.cluster import Cluster
+from kvmha.jobs.salt_adapter import members
+from kvmha.model.cluster import Cluster
+from kvmha.stack.corosync import authkey
+from kvmha.stack.pillar import load
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]
 

@@ -7,17 +7,17 @@ import subprocess
 import pytest
 import yaml
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
-from kvmha.compat.system_readiness import answer
+from kvmha.compat.readiness import answer
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
-from kvmha.corosync import system as corosync
-from kvmha.drills.preflight import hazards
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.facts.system import observe
-from kvmha.pillar import load
+from kvmha.observing.readers.on_node import observe
+from kvmha.operations.drills.preflight import hazards
+from kvmha.stack.corosync import corosync
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pillar import load
 from tests.support import planted
 from tests.support.real import disks
 from tests.support.real.cluster_of_one import CONF, Inside, started

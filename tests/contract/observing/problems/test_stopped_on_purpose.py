@@ -7,10 +7,10 @@ import time
 from lxml import etree
 
 from kvmha.core.runner import Runner
-from kvmha.notifications.look import Look
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.settings import put
-from kvmha.resources.transition import steering
+from kvmha.stack.notifications.look import Look
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.settings import put
+from kvmha.stack.resources.transition import steering
 
 CIB = """<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" admin_epoch="0">
 <configuration><crm_config/><nodes><node id="1" uname="one"/></nodes>

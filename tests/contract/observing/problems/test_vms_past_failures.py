@@ -8,10 +8,10 @@ from kvmha.core.wait import eventually
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import vms
 from kvmha.observing.problems.status import Status
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 from tests.support.observed import flat_crm, observed
 from tests.support.real.cluster_of_one import Inside, started
 
@@ -65,7 +65,7 @@ def test_fencer_that_failed_and_runs_again_is_a_note_with_the_command_that_clear
             eventually(missing, timeout=120)
             return pacemaker.status(node)
 
-        resources.apply(node, build.of_words(load_part({"cib": CIB}).cib, unmanaged="keep"))
+        resources.apply(node, desired.of_words(load_part({"cib": CIB}).cib, unmanaged="keep"))
         pacemaker.settle(node, 120)
         past = fail(1, until="Started")
         problems, (note,) = judged(spec, past)

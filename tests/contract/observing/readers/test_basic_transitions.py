@@ -9,17 +9,17 @@ import pytest
 from kvmha.core.errors import Refused, TimedOut, texts
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.observing.facts import system_basic
 from kvmha.observing.facts.aspects import USUAL
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.status import combined
-from kvmha.observing.views.system_explain import explained
-from kvmha.operations.vm_restart import system_node as restart
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.observing.readers import basic
+from kvmha.operations.cluster.status.on_node import explained
+from kvmha.operations.vm.restart import on_node as restart
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 from tests.support.observed import look_at
 from tests.support.real.cluster_of_one import SLOW_DUMMY, Inside, started
 
@@ -41,14 +41,14 @@ def node():
     }
     with started(first=SLOW_DUMMY) as pid:
         inside = Inside(pid)
-        resources.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources.apply(inside, desired.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(inside, 120)
         yield inside
 
 
 @pytest.fixture
 def spec(example, changed, monkeypatch, tmp_path):
-    monkeypatch.setattr(system_basic, "COROSYNC_CONF", tmp_path / "corosync.conf")
+    monkeypatch.setattr(basic, "COROSYNC_CONF", tmp_path / "corosync.conf")
     vms = [{"name": name, "memory": "1GiB", "disks": [DISK]} for name in ("db1", "web1")]
     return load(changed(example("lab"), {"vms": vms, "deadlines": {"check": "120s"}}))
 

@@ -11,13 +11,12 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, TimedOut, of_system
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.host import system_packages as packages
-from kvmha.observing.facts import system_host
-from kvmha.pillar import load
-from kvmha.vms.system_lock import holder, vm_lock
-from kvmha.vms.tasks import system_child
-from kvmha.vms.tasks.system_child import Hangs, in_child
+from kvmha.observing.readers import host as readers_host
+from kvmha.stack.host import host, packages
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.lock import holder, vm_lock
+from kvmha.stack.vms.tasks import child
+from kvmha.stack.vms.tasks.child import Hangs, in_child
 
 
 @pytest.fixture
@@ -56,9 +55,9 @@ def test_a_program_that_cannot_be_killed_is_left_behind(disk):
 
 @pytest.mark.filterwarnings("ignore:.*fork")
 def test_forks_that_cannot_be_killed_hold_no_lock_and_do_not_pile_up(disk, tmp_path, monkeypatch):
-    monkeypatch.setattr(system_child, "_LEFT_BEHIND", tmp_path / "left")
-    monkeypatch.setattr(system_child, "_MOST_LEFT_BEHIND", 1)
-    monkeypatch.setattr(system_child, "_DYING_SECONDS", 0.2)
+    monkeypatch.setattr(child, "_LEFT_BEHIND", tmp_path / "left")
+    monkeypatch.setattr(child, "_MOST_LEFT_BEHIND", 1)
+    monkeypatch.setattr(child, "_DYING_SECONDS", 0.2)
     subprocess.run(["fsfreeze", "--freeze", disk], check=True)
     try:
         with vm_lock(f"{tmp_path}/db1", "a job"), pytest.raises(Hangs, match="for 1 s"):
@@ -93,13 +92,13 @@ def test_a_late_package_manager_is_reported_and_finishes_its_work(tmp_path):
 def test_files_that_a_new_mount_would_hide_are_found(tmp_path, example, changed):
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
     (tmp_path / "empty").mkdir()
-    assert system_host.facts(spec)["hidden"] == {}
+    assert readers_host.facts(spec)["hidden"] == {}
     (tmp_path / "empty/old.qcow2").touch()
-    assert system_host.facts(spec)["hidden"] == {str(tmp_path): f"{tmp_path}/empty/old.qcow2"}
+    assert readers_host.facts(spec)["hidden"] == {str(tmp_path): f"{tmp_path}/empty/old.qcow2"}
 
 
 def test_a_mount_point_behind_a_symlink_is_found(disk, tmp_path, example, changed):
     (tmp_path / "link").symlink_to(disk)
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": f"{tmp_path}/link"}))
-    facts = system_host.facts(spec)
+    facts = readers_host.facts(spec)
     assert (facts["linked"], facts["hidden"]) == ({f"{tmp_path}/link": str(disk)}, {})

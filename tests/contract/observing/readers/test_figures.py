@@ -6,11 +6,11 @@ import os
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.runner import Runner
-from kvmha.observing.facts import system_figures as system_node
 from kvmha.observing.facts.figures import Space
-from kvmha.pillar import load
+from kvmha.observing.readers import figures
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
 
 
 @pytest.mark.filterwarnings("ignore:.*fork")
@@ -19,6 +19,6 @@ def test_only_a_child_touches_the_nas(example, changed, tmp_path, monkeypatch):
     here = NodeContext(
         Runner(), load(changed(example("demo"), {"vm_backups.directory": nas})), "ha-host1"
     )
-    assert nas not in system_node.figures(here).space
-    monkeypatch.setattr(system_node, "_of_folder", lambda path: {path: Space(os.getpid(), 0)})
-    assert system_node.figures(here).space[nas] != Space(os.getpid(), 0)
+    assert nas not in figures.figures(here).space
+    monkeypatch.setattr(figures, "_of_folder", lambda path: {path: Space(os.getpid(), 0)})
+    assert figures.figures(here).space[nas] != Space(os.getpid(), 0)

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.observing.facts import system_host as host_facts
+from kvmha.observing.readers import host
 from tests.support.real import disks
 
 QEMU = ["qemu-system-x86_64", "-S", "-display", "none", "-m", "16", "-nodefaults"]
@@ -21,9 +21,9 @@ def test_a_guest_of_plain_qemu_shows_that_a_host_is_in_use(arguments, counts):
         line = f"a virtual machine runs there, {QEMU[0]} (pid {guest.pid})"
         try:
             if counts:
-                eventually(lambda: "" if line in host_facts.in_use() else "not seen", timeout=120)
-            assert (line in host_facts.in_use()) is counts
+                eventually(lambda: "" if line in host.in_use() else "not seen", timeout=120)
+            assert (line in host.in_use()) is counts
             assert guest.poll() is None
         finally:
             guest.kill()
-    assert line not in host_facts.in_use()
+    assert line not in host.in_use()

@@ -18,13 +18,14 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.core.values import timestamp
-from kvmha.observing.facts import fencing_history, system_basic
+from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.observing.facts.system_examination import settings_digest
-from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pillar import load
-from kvmha.vms.libvirt.system_binding import Binding
+from kvmha.observing.readers import basic
+from kvmha.observing.readers.examination import settings_digest
+from kvmha.stack.pacemaker import format_crm_mon as crm_mon
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.libvirt.binding import Binding
 from tests.conftest import ROOT
 from tests.support.observed import changed, flat_crm, look_at
 from tests.support.real import cluster_of_one
@@ -43,7 +44,7 @@ def node():
 
 @pytest.fixture
 def spec(example, monkeypatch, tmp_path):
-    monkeypatch.setattr(system_basic, "COROSYNC_CONF", tmp_path / "corosync.conf")
+    monkeypatch.setattr(basic, "COROSYNC_CONF", tmp_path / "corosync.conf")
     return load(example("lab") | {"deadlines": {"check": "120s"}})
 
 
@@ -107,7 +108,7 @@ def test_without_a_cluster_the_host_is_seen_all_the_same(spec):
 
 
 def test_a_reader_that_fails_hides_no_other_aspect(node, spec, monkeypatch):
-    monkeypatch.setattr(system_basic, "addresses", lambda: {}["key"])
+    monkeypatch.setattr(basic, "addresses", lambda: {}["key"])
     observed = look_at(node, spec, BASIC)
     assert observed.unknown(Aspect.HOST) == "cannot check mounts: KeyError: 'key'"
     assert observed.is_quorate and observed.is_dc
@@ -149,7 +150,7 @@ def test_a_look_that_hangs_holds_up_nobody():
 def test_addresses_are_those_that_ip_tells():
     output = Runner().run(["ip", "-o", "addr", "show", "scope", "global"]).stdout
     expected = sorted({line.split()[3].partition("/")[0] for line in output.splitlines()})
-    assert list(system_basic.addresses()) == expected
+    assert list(basic.addresses()) == expected
 
 
 def test_addresses_are_read_from_the_kernels_tables(tmp_path):
@@ -164,7 +165,7 @@ def test_addresses_are_read_from_the_kernels_tables(tmp_path):
         "fe800000000000000000000000000001 02 40 20 80     eth0\n"
         "20010db8000000000000000000000010 02 40 00 80     eth0\n"
     )
-    assert system_basic.addresses(tmp_path) == ("192.168.56.101", "2001:db8::10")
+    assert basic.addresses(tmp_path) == ("192.168.56.101", "2001:db8::10")
 
 
 def test_troubles_and_failures_are_told_by_their_resource():

@@ -10,9 +10,8 @@ from pathlib import Path
 import pytest
 
 import kvmha
-from kvmha.cli.system_completion import Names, remember
-from kvmha.host import desired_runtime
-from kvmha.host import system_library as library
+from kvmha.operations.cli.completion import Names, remember
+from kvmha.stack.host import desired_runtime, library
 from tests.conftest import ROOT
 from tests.support.installation import install_wheel
 from tests.support.terminal import Terminal

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.deployment.system_waiting import staying
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.operations.deployment.system_waiting import staying
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.simulated import Simulated
 
@@ -21,7 +21,7 @@ def test_it_keeps_its_rules_unless_another_rule_moves_it(example, changed, tmp_p
     runner = Reading(tmp_path / "cib.xml")
 
     def desired(keys):
-        return build.build(load(changed(before, keys)), "external/sbd")
+        return resources_desired.build(load(changed(before, keys)), "external/sbd")
 
     away = {"vms[1].prefer": ["ha-host3"], "vms[1].avoid": ["ha-host2"], "vms[0].priority": 7}
     assert "vm-ap1" in resources.plan(runner, desired(away)).placement

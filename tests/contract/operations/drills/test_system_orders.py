@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.calls.system_node_calls import Minion
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.drills import system as orders
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib_document
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.operations.drills import system_orders as orders
+from kvmha.stack.node_calls import Minion
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib_document
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
 
@@ -24,7 +24,9 @@ def a_cluster(tmp_path, monkeypatch, example):
     nodes = "".join(f'<node id="{name[-1]}" uname="{name}"/>' for name in NODES)
     text = cib_document.EMPTY.replace("<nodes/>", f"<nodes>{nodes}</nodes>")
     path.write_text(text.replace("<cib ", '<cib have-quorum="1" dc-uuid="1" '))
-    resources.apply(Runner(), build.build(load(example("lab")), "external/sbd"), cib_file=str(path))
+    resources.apply(
+        Runner(), resources_desired.build(load(example("lab")), "external/sbd"), cib_file=str(path)
+    )
     up = [f"--node-up={name}" for name in NODES]
     Runner().run(["crm_simulate", "--in-place", f"--xml-file={path}", *up])
     monkeypatch.setenv("CIB_file", str(path))
@@ -62,7 +64,7 @@ def test_everything_stops_before_fencing_goes_and_both_come_back(cib):
 
 def test_configuration_is_afterwards_what_it_was(cib, example):
     def planned():
-        desired = build.build(load(example("lab")), "external/sbd")
+        desired = resources_desired.build(load(example("lab")), "external/sbd")
         return resources.plan(Runner(), desired, cib_file=str(cib)).changes
 
     assert not planned()

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import Minion
 from kvmha.core.wait import eventually
-from kvmha.drills import system as drill_orders
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.operations.drills import system_orders as drill_orders
+from kvmha.stack.node_calls import Minion
+from kvmha.stack.pacemaker import format_crm_mon as crm_mon
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 from tests.support.observed import flat_crm, observed
 from tests.support.real.cluster_of_one import Inside, started
 
@@ -32,7 +32,7 @@ def test_failures_are_forgotten():
             return Snapshot(0.0, (observed("ha-host1", **status),)).failed
 
         part = load_part(SPEC)
-        resources.apply(runner, build.of_words(part.cib, unmanaged=part.unmanaged))
+        resources.apply(runner, desired.of_words(part.cib, unmanaged=part.unmanaged))
         pacemaker.settle(runner, 120)
         assert failed() == ()
         runner.run(["crm_resource", "--resource", "vm-web", "--fail", "--node", "ha-host1"])

@@ -19,34 +19,31 @@ from typing import Any
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.deployment import system_copies
-from kvmha.host import system as host
-from kvmha.host import system_homes as homes
-from kvmha.operations.vm_relocation import system_plan
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired, parts, vms
-from kvmha.resources import system as resources
-from kvmha.storage import system_answers
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms import system_stalls
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.domain.desired import Observed, desired_xml
-from kvmha.vms.libvirt.system_binding import Binding
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import SYSTEM
+from kvmha.model.cib.resources import Resource
+from kvmha.operations.deployment import system_copies
+from kvmha.operations.vm.relocation import plan as relocation_plan
+from kvmha.stack.host import homes, host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired, parts, vms
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import running_disks, stalls
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays, system_definition
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
+from kvmha.stack.vms.libvirt.binding import Binding
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import SYSTEM
 from tests.support.real import cluster_of_one, firmware_hosts
 
 NODE = "ha-host1"
-MINION = vm_files.Minion(NODE, str, str, str, lambda _: str)
+MINION = system_definition.Minion(NODE, str, str, str, lambda _: str)
 RESTART = {"web1": "resource_restart"}
 _DISK = {"file": "disk0.qcow2", "size": "1MiB", "bus": "ide"}
 _VM = {"name": "web1", "type": "qemu", "memory": "32MiB", "disks": [_DISK], "migrate": False}
@@ -118,7 +115,7 @@ class Site:
         self.pillar["vms"] = [_VM | keys]
         spec = self.here.cluster
         files.write(self.folders[0] / "web1.xml", desired_xml(spec, spec.vms[0], Observed()))
-        vm_files.apply(self.runner, MINION, spec, spec.vms[0], None, live=False)
+        system_definition.apply(self.runner, MINION, spec, spec.vms[0], None, live=False)
         self._configure()
         assert self.qemu(), self.runner.run(["crm_mon", "-1"]).stdout
         self.write()
@@ -150,7 +147,9 @@ class Site:
 
     def plan(self) -> Plan:
         here = self.here
-        return Plan.joined([running_disks.plan(self.blocks, here.cluster), system_plan.plan(here)])
+        return Plan.joined(
+            [running_disks.plan(self.blocks, here.cluster), relocation_plan.plan(here)]
+        )
 
     def deploy(self, allow: dict[str, str] | None = None) -> Plan:
         """Take the steps of a deployment that are about disks."""
@@ -184,7 +183,7 @@ class Site:
                 noted, (files.write, files.rename, files.remove)
             )
             running_disks.apply(self.runner, self.blocks, self.here.cluster, str, copies=False)
-            if self.qemu() or system_plan.is_due(self.here.cluster, self.here.vm("web1")):
+            if self.qemu() or relocation_plan.is_due(self.here.cluster, self.here.vm("web1")):
                 system_copies.copy(self.here, "web1", allow)
         except BaseException:
             traceback.print_exc()
@@ -229,8 +228,10 @@ class Site:
         assert self.home == wanted and not other.exists()
         assert not self.plan()
         assert not resources.plan(self.runner, self._cib()).changes
-        assert not vm_files.plan(self.runner, MINION, here.cluster, here.vm("web1"), live=False)
-        assert not vm_files.pending(self.runner, here.cluster)
+        assert not system_definition.plan(
+            self.runner, MINION, here.cluster, here.vm("web1"), live=False
+        )
+        assert not system_definition.pending(self.runner, here.cluster)
 
 
 @contextmanager
@@ -253,8 +254,8 @@ def opened(pillar: dict[str, Any]) -> Iterator[Site]:
         pillar["vm_backups"] = {"directory": nas}
         patch.setattr(host, "type_at", lambda _: "ocfs2")
         patch.setattr(host, "CIB", f"{folder}/cib/cib.xml")
-        patch.setattr(system_answers, "before_reading", lambda *_: None)
-        patch.setattr(system_stalls, "FOLDER", folder / "stalled")
+        patch.setattr(answers, "before_reading", lambda *_: None)
+        patch.setattr(stalls, "FOLDER", folder / "stalled")
         patch.setattr(Binding, "is_here", lambda: False)
         saved = "/var/lib/pacemaker/cib"
         first = f"cp -a {saved} {folder}; mount --bind {folder}/cib {saved}"

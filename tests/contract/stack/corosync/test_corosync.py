@@ -13,11 +13,9 @@ import pytest
 from kvmha.core.errors import CommandFailed, KvmhaError, StalePlan
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result, Runner
-from kvmha.corosync import desired as build
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_node_key as node_key
-from kvmha.pillar import load
+from kvmha.stack.corosync import corosync, desired, node_key
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.pillar import load
 from tests.support.domain_leaves import ways, without
 
 KEY = bytes(range(128))
@@ -70,16 +68,16 @@ def conf(tmp_path) -> Path:
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_corosync_accepts_what_every_example_builds(name, example):
     spec = load(example(name))
-    text = corosync_conf.render(build.build(spec))
+    text = corosync_conf.render(desired.build(spec))
     corosync.accepts(AsNode(spec.nodes[0].name), text)
 
 
 def test_a_file_is_checked_before_corosync_ever_ran(lab, conf):
     """The package of corosync 3.1.10 leaves it to systemd to make the folder of its state."""
-    conf.write_text(corosync_conf.render(build.build(lab)))
+    conf.write_text(corosync_conf.render(desired.build(lab)))
     lines = [
         f"import sys; sys.path[:0] = {sys.path!r}",
-        "from kvmha.core.runner import Runner; from kvmha.corosync import system",
+        "from kvmha.core.runner import Runner; from kvmha.stack.corosync import corosync as system",
         "system.accepts(Runner(), open(sys.argv[1]).read())",
     ]
     bare = 'hostname ha-host1 && mount -t tmpfs tmpfs /var/lib && exec "$@"'
@@ -92,7 +90,7 @@ def test_corosync_accepts_links_of_ipv6_with_every_transport(transport, example,
     links = {f"nodes[{number}].links": [f"fd00:56::{number + 1}"] for number in range(3)}
     plain = {"transport": transport, "crypto_cipher": "none", "crypto_hash": "none"}
     spec = load(changed(example("lab"), links | {"corosync": plain}))
-    corosync.accepts(AsNode(), corosync_conf.render(build.build(spec)))
+    corosync.accepts(AsNode(), corosync_conf.render(desired.build(spec)))
 
 
 SAID = {
@@ -110,14 +108,14 @@ SAID = {
 def test_corosync_accepts_the_file_without_any_value_that_left(example):
     lab = example("lab")
     strict = {**lab, "unmanaged": "remove"}
-    before = build.build(load({**lab, "corosync": SAID}))
+    before = desired.build(load({**lab, "corosync": SAID}))
     corosync.accepts(AsNode(), corosync_conf.render(before))
     for path in ways(SAID):
         if path[-1] in ("linknumber", "subsys", "knet_ping_interval", "knet_ping_timeout"):
             continue  # names a section, or is half of a pair
         less = load({**strict, "corosync": without(SAID, path)})
-        after = build.build(less, before)
-        assert corosync_conf.flatten(after) == corosync_conf.flatten(build.build(less)), path
+        after = desired.build(less, before)
+        assert corosync_conf.flatten(after) == corosync_conf.flatten(desired.build(less)), path
         corosync.accepts(AsNode(), corosync_conf.render(after))
 
 
@@ -128,7 +126,7 @@ def test_corosync_accepts_what_we_make_of_the_packages_file(lab):
         "logger_subsys {\nsubsys: QUORUM\ndebug: off\n}\n}\n"
         "nodelist {\nnode {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n"
     )
-    corosync.accepts(AsNode(), corosync_conf.render(build.build(lab, shipped)))
+    corosync.accepts(AsNode(), corosync_conf.render(desired.build(lab, shipped)))
 
 
 def test_what_corosync_refuses_is_not_written(example, changed, conf):
@@ -229,7 +227,7 @@ def test_only_the_key_of_this_clusters_encrypted_links_is_in_use(lab, tmp_path):
         (tmp_path / "corosync.conf").write_text(text)
         return node_key.key_in_use(lab, tmp_path / "authkey")
 
-    ours = corosync_conf.render(build.build(lab))
+    ours = corosync_conf.render(desired.build(lab))
     assert not in_use(ours)
     (tmp_path / "authkey").write_bytes(KEY)
     assert in_use(ours) == node_key.fingerprint(KEY)

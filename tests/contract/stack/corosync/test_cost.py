@@ -8,14 +8,14 @@ import subprocess
 import pytest
 
 from kvmha.core.plan import Action, Disruption
-from kvmha.corosync import cost as corosync_cost
-from kvmha.corosync import desired as build
-from kvmha.corosync import format_cmap as corosync_cmap
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.keys import options
-from kvmha.corosync.schema import CorosyncPart
-from kvmha.deployment import restarts
-from kvmha.pillar import load_part
+from kvmha.model.corosync import CorosyncPart
+from kvmha.stack.corosync import cost as corosync_cost
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import format_cmap as corosync_cmap
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync.keys import options
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.pillar import load_part
 
 BASE = {
     "transport": "knet",
@@ -49,7 +49,7 @@ ip -brief address
 
 
 def built(pillar: dict) -> corosync_conf.Section:
-    return build.build(load_part({"corosync": pillar}))
+    return corosync_desired.build(load_part({"corosync": pillar}))
 
 
 def reloaded(pillar: dict) -> str:
@@ -117,7 +117,7 @@ def test_its_map_tells_what_it_reads_at_its_start_only():
         corosync_conf.render(conf).replace("127.0.0.1", "192.168.56.101")  # no placeholder
         for conf in (corosync_cmap.parse(reloaded(pillar)), built(pillar))
     )
-    changes = restarts.of_corosync(*map(corosync_conf.parse, (running, desired)))
+    changes = desired_restarts.of_corosync(*map(corosync_conf.parse, (running, desired)))
     assert [conf.address for conf in changes] == ["running:corosync.conf:totem.netmtu"]
 
 

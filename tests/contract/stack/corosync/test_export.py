@@ -10,13 +10,12 @@ import pytest
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.corosync import desired as build
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync.export import export
-from kvmha.corosync.keys import options
-from kvmha.corosync.schema import CorosyncPart
-from kvmha.pillar import load, load_part
+from kvmha.model.corosync import CorosyncPart
+from kvmha.stack.corosync import corosync, desired
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync.export import export
+from kvmha.stack.corosync.keys import options
+from kvmha.stack.pillar import load, load_part
 from tests.conftest import ROOT
 from tests.contract.stack.corosync.test_corosync import AsNode, Running
 
@@ -64,7 +63,7 @@ def verdict(text: str, folder: Path) -> tuple[int | None, str]:
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_corosync_judges_the_rebuilt_file_as_the_original(case, tmp_path):
     original = (case / "corosync.conf").read_text()
-    rebuilt = corosync_conf.render(build.build(load_part(export(corosync_conf.parse(original)))))
+    rebuilt = corosync_conf.render(desired.build(load_part(export(corosync_conf.parse(original)))))
     code, lines = verdict(original, tmp_path)
     assert (code == 0) is (case.name not in REFUSED), lines
     assert verdict(rebuilt, tmp_path)[0] == code
@@ -82,7 +81,7 @@ def test_corosync_accepts_every_word_as_we_write_it(tmp_path):
             inner = inner.setdefault(name, {})
         inner[last] = option.meta.example
     pillar["logging"]["logfile"] = str(tmp_path / "corosync.log")  # opened, wanted or not
-    text = corosync_conf.render(build.build(load_part({"corosync": pillar})))
+    text = corosync_conf.render(desired.build(load_part({"corosync": pillar})))
     corosync.accepts(AsNode(), text)
 
 

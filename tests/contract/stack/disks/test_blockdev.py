@@ -10,11 +10,7 @@ import pytest
 from kvmha.core.consent import Note
 from kvmha.core.errors import KvmhaError, StalePlan
 from kvmha.core.runner import Runner
-from kvmha.disks import samples
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_openers as openers
+from kvmha.stack.disks import blockdev, disk_io, identity, openers, samples
 from tests.support.real import disks
 
 pytestmark = pytest.mark.usefixtures("_programs")

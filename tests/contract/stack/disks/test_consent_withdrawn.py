@@ -10,15 +10,12 @@ import pytest
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_stack as stack
-from kvmha.disks.system_identity import number
-from kvmha.fencing import system_sbd as sbd
-from kvmha.pillar import load
-from kvmha.storage.local import system as filesystem
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
+from kvmha.stack.disks import blockdev, disk_io, stack
+from kvmha.stack.disks.identity import number
+from kvmha.stack.fencing import sbd
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.local import local
+from kvmha.stack.vms import images, vm_disks
 from tests.support.real import disks
 
 MIB = disks.MIB
@@ -64,7 +61,7 @@ def use(request, example, changed, device, tmp_path):
         spec = load(changed(example("lab"), changes | {"consent": {"overwrite": [*consent]}}))
         vm = spec.vms[0]
         if request.param == "filesystem":
-            return filesystem.apply(Runner(), spec, "vmstore")
+            return local.apply(Runner(), spec, "vmstore")
         if request.param == "sbd":
             return sbd.apply_devices(Runner(), spec)
         return vm_disks.make_block(

@@ -9,9 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.disks import format_layout as disk_layout
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.disks import format_layout as disk_layout
 from tests.support.real import disks
 
 MIB = disks.MIB

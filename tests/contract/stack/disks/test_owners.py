@@ -12,14 +12,13 @@ from kvmha.core.consent import Note
 from kvmha.core.errors import Refused, texts
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_owners as disk_owners
-from kvmha.fencing import system_sbd as sbd
-from kvmha.observing.facts import system_host as host_facts
 from kvmha.observing.facts.host_facts import HostDisks
 from kvmha.observing.problems.disks import check_disks
-from kvmha.pillar import load
-from kvmha.storage.local import system as filesystem
+from kvmha.observing.readers import host
+from kvmha.stack.disks import blockdev, owners
+from kvmha.stack.fencing import sbd
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.local import local
 from tests.support.real import disks
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
@@ -41,7 +40,7 @@ def conflicts(example, changed, tmp_path):
             "vms[1].domain": {"devices": {"disks": described}}
         }
         spec = load(changed(example("three_node"), described))
-        return disk_owners.conflicts(spec, spec.vms[1])
+        return owners.conflicts(spec, spec.vms[1])
 
     return judge
 
@@ -88,7 +87,7 @@ def test_a_disk_given_up_that_this_host_uses_is_told(device, example, changed):
 
     def told(*listed):
         changes = {"fencing.sbd.devices[0]": device, "consent": {"overwrite": [*listed]}}
-        return list(disk_owners.given_up(load(changed(example("three_node"), changes))))
+        return list(owners.given_up(load(changed(example("three_node"), changes))))
 
     entry = f"{device} {blockdev.stamp(device)} ext4 'mine'"
     assert told(entry) == []
@@ -117,7 +116,7 @@ def test_what_the_host_has_mounted_is_refused(device, example, changed, tmp_path
         disk = {"device": device, "size": "1MiB", "existing": True}
         spec = load(changed(example("three_node"), {"vms[1].disks[1]": disk}))
         with pytest.raises(Refused, match=f"is mounted at {point} on this host"):
-            disk_owners.refuse(spec, spec.vms[1])
+            owners.refuse(spec, spec.vms[1])
     finally:
         disks.unmount(point)
 
@@ -140,9 +139,9 @@ def test_one_disk_for_sbd_and_a_filesystem_is_refused_whatever_the_consent(
     with pytest.raises(
         Refused, match=f"{other} is an SBD disk, under the name {device}"
     ) as refused:
-        filesystem.plan(Runner(), spec, "data")
+        local.plan(Runner(), spec, "data")
     assert "consent" not in str(refused.value)
     with pytest.raises(Refused, match=r"is the disk of a filesystem in storage\.filesystems"):
         sbd.plan_devices(Runner(), spec)
-    facts = {spec.nodes[0].name: from_dict(HostDisks, host_facts.disks(spec))}
+    facts = {spec.nodes[0].name: from_dict(HostDisks, host.disks(spec))}
     assert f"{device} and {other} are the same disk" in " ".join(texts(check_disks(spec, facts)))

@@ -11,13 +11,10 @@ from kvmha.core.consent import Note
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.pillar import load
-from kvmha.storage.local import system as filesystem
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
+from kvmha.stack.disks import blockdev, disk_io, identity
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.local import local
+from kvmha.stack.vms import images, vm_disks
 from tests.support.real import disks
 
 NAME = "vmstore"
@@ -52,32 +49,32 @@ def left(disk):
 def test_a_filesystem_whose_note_was_left_is_kept(disk, spec_for, monkeypatch):
     with monkeypatch.context() as patch, pytest.raises(Killed):
         patch.setattr(blockdev, "leave_note", lambda *_: (_ for _ in ()).throw(Killed))
-        filesystem.apply(Runner(), spec_for(), NAME)
+        local.apply(Runner(), spec_for(), NAME)
     assert blockdev.read_note(disk).text
     uuid = disks.run("blkid", "-p", disk)
-    todo = filesystem.apply(Runner(), spec_for(), NAME)
+    todo = local.apply(Runner(), spec_for(), NAME)
     assert [change.action for change in todo.changes] == [Action.DELETE]
     assert disks.run("blkid", "-p", disk) == uuid
-    assert not filesystem.plan(Runner(), spec_for(), NAME)
+    assert not local.plan(Runner(), spec_for(), NAME)
 
 
 def test_unknown_data_is_the_rest_of_a_run_only_behind_a_blank_first_page(disk, spec_for):
     left(disk)
     disks.write(disk, 20 * disks.MIB, b"half of an inode table")
-    assert filesystem.plan(Runner(), spec_for(), NAME).disruption is Disruption.NONE
+    assert local.plan(Runner(), spec_for(), NAME).disruption is Disruption.NONE
     disks.write(disk, 0, b"a database on a raw disk")
     with pytest.raises(Refused, match="data written after an interrupted run"):
-        filesystem.plan(Runner(), spec_for(), NAME)
+        local.plan(Runner(), spec_for(), NAME)
 
 
 def test_a_note_on_the_copy_of_a_disk_says_nothing(disk, spec_for, monkeypatch):
     monkeypatch.setattr(identity, "identity", lambda _: "3600-one")
     left(disk)
     disks.write(disk, 20 * disks.MIB, b"x")
-    assert filesystem.plan(Runner(), spec_for(), NAME)
+    assert local.plan(Runner(), spec_for(), NAME)
     monkeypatch.setattr(identity, "identity", lambda _: "3600-two")
     with pytest.raises(Refused, match="unknown data"):
-        filesystem.plan(Runner(), spec_for(), NAME)
+        local.plan(Runner(), spec_for(), NAME)
 
 
 @pytest.fixture

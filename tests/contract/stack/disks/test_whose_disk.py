@@ -10,10 +10,10 @@ import yaml
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.fencing import system_sbd as sbd
-from kvmha.host import system as host
-from kvmha.pillar import load
-from kvmha.storage.local import system as filesystem
+from kvmha.stack.fencing import sbd
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.local import local
 from tests.support.real import disks
 
 
@@ -60,8 +60,8 @@ def run(make, example, changed, device):
         use = store if make is ext4 else {"fencing.sbd.devices": [device]}
         spec = load(changed(example("lab"), {"cluster.name": cluster, "consent": consent, **use}))
         if make is ext4:
-            filesystem.plan(Runner(), spec, "vmstore")
-            return filesystem.apply(Runner(), spec, "vmstore")
+            local.plan(Runner(), spec, "vmstore")
+            return local.apply(Runner(), spec, "vmstore")
         sbd.plan_devices(Runner(), spec)
         return sbd.apply_devices(Runner(), spec)
 

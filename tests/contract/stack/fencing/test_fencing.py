@@ -8,15 +8,14 @@ from lxml import etree
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.fencing import system as fencing
-from kvmha.fencing import system_sbd as sbd
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.system_agents import Catalogue
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
-from kvmha.resources.system_agent_types import Typed
+from kvmha.stack.fencing import fencing, sbd
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.agents import Catalogue
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.system_agent_types import Typed
 from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
@@ -34,7 +33,7 @@ def running(spec, tmp_path, monkeypatch):
     nodes = "".join(f'<node id="{name[-1]}" uname="{name}"/>' for name in NODES)
     text = cib.EMPTY.replace("<nodes/>", f"<nodes>{nodes}</nodes>")
     path.write_text(text.replace("<cib ", '<cib have-quorum="1" dc-uuid="1" '))
-    resources.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
+    resources.apply(Runner(), resources_desired.build(spec, "external/sbd"), cib_file=str(path))
     up = [f"--node-up={name}" for name in NODES]
     Runner().run(["crm_simulate", "--in-place", f"--xml-file={path}", *up])
     monkeypatch.setenv("CIB_file", str(path))
@@ -100,7 +99,7 @@ def test_sbd_without_its_disks_is_a_problem_though_its_resource_answers(spec, mo
 
 
 def test_a_cluster_whose_sbd_resource_cannot_recover_gets_that_by_a_reload(spec, tmp_path):
-    desired = build.build(spec, "external/sbd")
+    desired = resources_desired.build(spec, "external/sbd")
     cluster = Simulated(spec, tmp_path)
     root = etree.fromstring(cluster.text.encode())
     for element in root.xpath("//primitive[@id='fencing-sbd']//*[self::nvpair or @name='stop']"):
@@ -125,7 +124,7 @@ def test_parameters_of_a_fence_agent_are_checked_against_its_metadata(example, c
     path = tmp_path / "cib.xml"
     path.write_text(cib.EMPTY)
     types = Typed(Catalogue(Runner(), tmp_path / "cache"))
-    desired = build.build(spec, "external/sbd", "fencing", types=types)
+    desired = resources_desired.build(spec, "external/sbd", "fencing", types=types)
     with pytest.raises(InvalidInput) as caught:
         resources.plan(Runner(), desired, str(path))
     codes = {problem.place: problem.code for problem in caught.value.problems}
@@ -149,7 +148,7 @@ def test_pacemaker_accepts_the_cib_of_every_example(name, example, tmp_path):
     path = tmp_path / "cib.xml"
     path.write_text(cib.EMPTY.replace("<crm_config/>", WATCHDOG))
     secrets = dict.fromkeys(("ipmi.a", "ipmi.b", "ipmi.c", "pdu"), "kept-to-itself")
-    desired = build.build(load(example(name)), "external/sbd", "fencing", secrets)
+    desired = resources_desired.build(load(example(name)), "external/sbd", "fencing", secrets)
     done, left = resources.apply(Runner(), desired, cib_file=str(path))
     assert done and not left
     assert pacemaker.verify(Runner(), str(path)) == []

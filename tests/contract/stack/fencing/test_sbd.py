@@ -12,10 +12,10 @@ from kvmha.core import consent
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks.format_sbd import MESSAGES
-from kvmha.fencing import system_sbd as sbd
-from kvmha.pillar import load
+from kvmha.stack.disks import blockdev
+from kvmha.stack.disks.format_sbd import MESSAGES
+from kvmha.stack.fencing import sbd
+from kvmha.stack.pillar import load
 from tests.support.real import disks
 
 pytestmark = pytest.mark.usefixtures("_programs")

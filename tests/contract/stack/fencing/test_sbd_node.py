@@ -9,14 +9,11 @@ import pytest
 from kvmha.core.errors import StalePlan, TimedOut
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result, Runner
-from kvmha.fencing import desired_sbd as build
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing import system_watchdog_wait as watchdog_wait
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib.watchdog_wait import seconds
-from kvmha.pillar import load
+from kvmha.stack.fencing import desired_sbd, sbd, watchdog, watchdog_wait
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib.watchdog_wait import seconds
+from kvmha.stack.pillar import load
 from tests.support.real import disks
 
 CONFIG = "/etc/default/sbd"
@@ -151,7 +148,7 @@ def test_a_plan_that_is_no_longer_true_is_not_done(packaged, spec):
     path.write_text(path.read_text() + "SBD_DEVICE=/dev/other\n")
     with pytest.raises(StalePlan):
         sbd.apply_node(node, spec, CONFIG, digest, packaged)
-    assert not (packaged / build.DROPIN.lstrip("/")).exists()
+    assert not (packaged / desired_sbd.DROPIN.lstrip("/")).exists()
 
 
 def test_without_sbd_in_the_pillar_it_is_taken_from_the_cluster(packaged, spec, example):
@@ -160,8 +157,8 @@ def test_without_sbd_in_the_pillar_it_is_taken_from_the_cluster(packaged, spec, 
     without = load(example("pdu"))
     sbd.apply_node(node, without, CONFIG, None, packaged)
     assert ["systemctl", "disable", "sbd"] in node.ran  # without --now: it refuses that
-    assert not (packaged / build.DROPIN.lstrip("/")).exists()
-    assert not (packaged / build.MODULES_FILE.lstrip("/")).exists()
+    assert not (packaged / desired_sbd.DROPIN.lstrip("/")).exists()
+    assert not (packaged / desired_sbd.MODULES_FILE.lstrip("/")).exists()
     assert not sbd.plan_node(node, without, CONFIG, packaged)
 
 

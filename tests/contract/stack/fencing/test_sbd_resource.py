@@ -10,13 +10,12 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.disks.format_sbd import Timeouts
-from kvmha.fencing import system_fencer as fencers
-from kvmha.fencing import system_sbd as sbd
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.disks.format_sbd import Timeouts
+from kvmha.stack.fencing import fencer, sbd
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 from tests.support.real.cluster_of_one import Inside, started
 
 pytestmark = pytest.mark.slow
@@ -84,7 +83,7 @@ def test_it_runs_without_one_disk_and_recovers_from_a_stall(disks, tmp_path, exa
     disks[0].unlink()
     with started(first=hanging_sbd(tmp_path)) as pid:
         node = Inside(pid)
-        resources.apply(node, build.build(spec, "external/sbd"))
+        resources.apply(node, desired.build(spec, "external/sbd"))
         wait_for(node, "Started")  # a start runs the monitor
         assert pacemaker.status(node)["failures"] == []
 
@@ -96,5 +95,5 @@ def test_it_runs_without_one_disk_and_recovers_from_a_stall(disks, tmp_path, exa
         assert role(node) == "Stopped"  # it could fence all the same
 
         wait_for(node, "Started")
-        assert fencers.answers(node, ["ha-host2"])["problems"] == []
+        assert fencer.answers(node, ["ha-host2"])["problems"] == []
         assert pacemaker.status(node)["fencing_history"] == []

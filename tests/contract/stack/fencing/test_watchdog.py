@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing.schema import Sbd
+from kvmha.model.fencing import Sbd
+from kvmha.stack.fencing import watchdog
 
 
 @pytest.fixture

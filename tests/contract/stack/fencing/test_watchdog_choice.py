@@ -9,15 +9,12 @@ import pytest
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
-from kvmha.fencing import desired_sbd
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing import system_watchdog as watchdog
-from kvmha.fencing import system_watchdog_reset as watchdog_reset
-from kvmha.fencing.desired_watchdog import RULE_FILE
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.host.system_restarts import outstanding
-from kvmha.operations.rolling_restart import system_node as system_restart
-from kvmha.pillar import load
+from kvmha.operations.host.rolling_restart import on_node as rolling_restart
+from kvmha.stack.fencing import desired_sbd, sbd, watchdog, watchdog_reset
+from kvmha.stack.fencing.desired_watchdog import RULE_FILE
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.host.restarts import outstanding
+from kvmha.stack.pillar import load
 from tests.contract.stack.fencing.test_sbd_node import CONFIG, Node
 
 LINK = "/dev/watchdog-by-driver/hpwdt"
@@ -131,7 +128,7 @@ def test_a_running_node_needs_a_restart_only_if_it_feeds_another_watchdog(
     server.active = "active"
     assert server.deploy(spec).disruption is Disruption.NONE
     monkeypatch.setattr(
-        system_restart.started_with, "variables", lambda _: desired_sbd.settings(spec)
+        rolling_restart.started_with, "variables", lambda _: desired_sbd.settings(spec)
     )
     changes = outstanding(server, spec, tmp_path)
     assert [(change.old, change.new) for change in changes] == [("/dev/watchdog", LINK)] * restarts

@@ -8,10 +8,10 @@ import secrets
 
 import pytest
 
-from kvmha.agents.state import HISTORY_NOTICE
-from kvmha.history.entry import Entry
-from kvmha.history.system_exchange import Exchange, take_from_master
-from kvmha.history.system_store import Store
+from kvmha.stack.agents.state import HISTORY_NOTICE
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.history.exchange import Exchange, take_from_master
+from kvmha.stack.history.store import Store
 from tests.support.real.cluster_of_three import HOSTS, until
 from tests.support.real.commands_on_three import spec, three  # noqa: F401
 

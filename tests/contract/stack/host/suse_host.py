@@ -16,12 +16,12 @@ from typing import Any
 import salt.config
 import salt.loader
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import system_zypper as zypper
-from kvmha.operations.patch import system_node
-from kvmha.pillar import load
+from kvmha.operations.host.patch import on_node
+from kvmha.stack.host import zypper
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pillar import load
 
 ROOT = Path(__file__).parents[4]
 OS_RELEASE = """\
@@ -162,10 +162,10 @@ def patch(folder: str, pillar: dict[str, Any]) -> str:
     modules = salt.loader.minion_mods(opts, utils=salt.loader.utils(opts))
     minion = Minion(grains=opts["grains"], salt=modules)
     here = NodeContext(Runner(), load(pillar), "ha-host1", minion=minion)
-    system_node.refuse_in_service = lambda *_: None
+    on_node.refuse_in_service = lambda *_: None
     try:
-        system_node.plan_updates(here)
-        system_node.update(here)
+        on_node.plan_updates(here)
+        on_node.update(here)
     except KvmhaError as error:
         return str(error)
     return ""

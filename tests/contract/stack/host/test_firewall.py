@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.faults import system_cuts as cuts
-from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
-from kvmha.drills.faults.system_fault import Here
-from kvmha.host import desired_firewall
-from kvmha.host import system_firewall as firewalld
-from kvmha.pillar import load
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.drills.faults import cuts
+from kvmha.operations.drills.faults import kinds as faults
+from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
+from kvmha.operations.drills.faults.fault import Here
+from kvmha.stack.host import desired_firewall
+from kvmha.stack.host import firewall as host_firewall
+from kvmha.stack.pillar import load
 from tests.contract.stack.host import firewall
 from tests.support.real import hosts
 from tests.support.real.disks import needs, run
@@ -34,11 +34,12 @@ class Guarded:
 
     def plan(self) -> list[str]:
         return [
-            change.text() for change in firewalld.plan(self.runner, self.spec, self.file).changes
+            change.text()
+            for change in host_firewall.plan(self.runner, self.spec, self.file).changes
         ]
 
     def apply(self) -> None:
-        firewalld.apply(self.runner, self.spec, self.file)
+        host_firewall.apply(self.runner, self.spec, self.file)
         assert self.plan() == []
 
     def answers(self, source: int, port: int = DLM) -> bool:
@@ -95,7 +96,7 @@ def test_a_policy_that_was_written_and_not_read_is_read_by_the_next_run(host):
 
 def test_a_firewall_that_does_not_run_or_is_none_of_ours_is_left_alone(host):
     nowhere = hosts.Inside(host.runner.host)
-    assert not firewalld.plan(nowhere, host.spec, host.file)
+    assert not host_firewall.plan(nowhere, host.spec, host.file)
     host.spec = replace(host.spec, firewalld=False)
     assert host.plan() == []
 
@@ -103,9 +104,9 @@ def test_a_firewall_that_does_not_run_or_is_none_of_ours_is_left_alone(host):
 def test_a_firewalld_without_policies_is_named_with_what_to_open(host, tmp_path, monkeypatch):
     """firewall-cmd before 0.9 does not know --policy: here it is asked for what none knows."""
     old = tmp_path / "firewall-cmd"
-    old.write_text(f"#!/bin/sh\nexec {firewalld.PROGRAM} --polly\n")
+    old.write_text(f"#!/bin/sh\nexec {host_firewall.PROGRAM} --polly\n")
     old.chmod(0o755)
-    monkeypatch.setattr(firewalld, "PROGRAM", old)
+    monkeypatch.setattr(host_firewall, "PROGRAM", old)
     with pytest.raises(
         KvmhaError, match=r"older than 0.9 .*; the nodes need 5405/udp, .*21064/tcp"
     ):

@@ -13,16 +13,13 @@ import pytest
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
-from kvmha.corosync import system_authkey as authkey
-from kvmha.disks import system_identity as identity
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_packages as packages
-from kvmha.host import system_services as services
-from kvmha.host.system_services import Unit
-from kvmha.observing.facts.failover_result import FailoverResult
-from kvmha.pillar import load
-from kvmha.storage import system_marks as marks
+from kvmha.stack.corosync import authkey
+from kvmha.stack.disks import identity
+from kvmha.stack.fencing.failover_result import FailoverResult
+from kvmha.stack.host import host, kernel, packages, services
+from kvmha.stack.host.services import Unit
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import marks
 
 # --- programs ----------------------------------------------------------------------------------
 
@@ -72,7 +69,7 @@ def test_policy_that_a_killed_run_left_is_known_and_removed(policy):
     child = f"""
 import os, sys
 sys.path[:0] = {sys.path!r}
-from kvmha.host import system_packages as packages
+from kvmha.stack.host import packages
 with packages.nothing_starts({str(policy)!r}):
     os.kill(os.getpid(), 9)
 """

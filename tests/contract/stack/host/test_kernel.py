@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import system_kernel as kernel
+from kvmha.stack.host import kernel
 from tests.support.real import disks
 
 RUNNING = "5.14.21-150500.55.7-default"

@@ -6,7 +6,7 @@ import pytest
 
 from kvmha.core import runner
 from kvmha.core.errors import KvmhaError
-from kvmha.host.system_packages import refuse_unavailable
+from kvmha.stack.host.packages import refuse_unavailable
 
 APT = """\
 Dir::State "{folder}/state";

@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.host.system_run_folder import mount
+from kvmha.stack.host.run_folder import mount
 from tests.support.small_tmpfs import fill, tmpfs
 
 

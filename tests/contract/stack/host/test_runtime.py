@@ -13,21 +13,21 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import desired_runtime, platforms, system_runtime
-from kvmha.host.desired_runtime import LAUNCHER, LIBRARY
-from kvmha.monitoring import desired as metrics
-from kvmha.monitoring.system_timer import plan
-from kvmha.notifications import system as notifications
-from kvmha.notifications.desired import SERVICE, UNIT, WATCHER, Settings
-from kvmha.notifications.schema import Notifications
-from kvmha.observing.facts.system_services import failed_units
-from kvmha.operations.node_removal.system_node import remove_own_services
-from kvmha.pillar import load
-from kvmha.vm_backup import system_install
+from kvmha.model.notifications import Notifications
+from kvmha.observing.readers.services import failed_units
+from kvmha.operations.host.removal.on_node import remove_own_services
+from kvmha.stack.host import desired_runtime, platforms, runtime
+from kvmha.stack.host.desired_runtime import LAUNCHER, LIBRARY
+from kvmha.stack.monitoring import desired
+from kvmha.stack.monitoring.metrics_timer import plan
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.notifications import notifications
+from kvmha.stack.notifications.desired import SERVICE, UNIT, WATCHER, Settings
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup import backup_timer
 from tests.contract.stack.monitoring.test_desired import Node
 
 NOBODY = Settings("alpha", "ha-host1", Notifications(), {})
@@ -38,7 +38,7 @@ RELEASED_UNIT = """\
 # Managed by kvmha 1.0.0.
 [Service]
 Environment=PYTHONPATH=/var/cache/salt/minion/extmods/utils
-ExecStart=/opt/saltstack/salt/bin/python3.10 -m kvmha.notifications.system_watcher
+ExecStart=/opt/saltstack/salt/bin/python3.10 -m kvmha.unattended.watcher.watcher
 """
 
 
@@ -59,12 +59,12 @@ def deploy_all(node, example):
     """Apply the three states as their modules do, the timers first; return whether any acted."""
     document = example("lab") | {"monitoring": {"metrics": True}}
     document["vm_backups"] = {"directory": "/mnt/nas"}
-    writer = metrics.Here(load(document), document, platforms.DEBIAN, "ha-host1")
+    writer = desired.Here(load(document), document, platforms.DEBIAN, "ha-host1")
     here = NodeContext(node, writer.spec, "ha-host1")
 
     def apply():
-        if first := system_install.plan(here, document, node.root):
-            system_install.apply(here, document, first, node.root)
+        if first := backup_timer.plan(here, document, node.root):
+            backup_timer.apply(here, document, first, node.root)
         if second := plan(node, writer, node.root):
             apply(node, writer, second, node.root)
         if third := notifications.plan(node, NOBODY, node.root):
@@ -167,7 +167,7 @@ def test_a_released_unit_is_replaced_only_by_one_that_starts(node, tmp_path, mon
 
 def test_a_module_that_does_not_load_is_named(node):
     with pytest.raises(KvmhaError, match=r"No module named 'kvmha\.absent'"):
-        system_runtime.apply(node, replace(WATCHER, modules=("kvmha.absent",)), node.root)
+        runtime.apply(node, replace(WATCHER, modules=("kvmha.absent",)), node.root)
 
 
 def test_new_code_restarts_the_watcher_whoever_has_copied_it(node, deploy_all, monkeypatch):
@@ -186,7 +186,7 @@ def test_a_damaged_copy_is_mended_although_the_first_try_is_cut_short(node, monk
     files.resize(library, 10_000)
     files.write(draft := library.with_name(".library.zip.0badf00d"), "of a killed run")
     with monkeypatch.context() as patch, pytest.raises(SystemExit):
-        patch.setattr(system_runtime, "_prove", lambda *_: sys.exit())
+        patch.setattr(runtime, "_prove", lambda *_: sys.exit())
         deploy(node)
     node.ran.clear()
     deploy(node)

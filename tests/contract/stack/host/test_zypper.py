@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
-from kvmha.pillar import load
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.pillar import load
 from tests.contract.stack.host.suse_host import Host
 
 pytestmark = pytest.mark.tries(

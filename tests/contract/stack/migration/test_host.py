@@ -7,18 +7,16 @@ from contextlib import nullcontext
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
-from kvmha.compat import system_libvirt_migration as released
+from kvmha.compat import libvirt_migration
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.migration.offers import (
-    Question,
-)
-from kvmha.migration.system_node import offer
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain.needs import Needs
-from kvmha.vms.libvirt import system_migration as migration
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.migration.on_node import offer
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain.needs import Needs
+from kvmha.stack.vms.libvirt import migration
 
 MOVING = {"vms[0].migrate": True, "deadlines": {"answer": "20s"}}
 
@@ -41,7 +39,7 @@ def test_files_are_looked_at_where_they_are(spec, tmp_path):
     disk.parent.mkdir()
     disk.touch()
     (tmp_path / "web1" / "web1.xml").write_text(
-        build.desired_xml(spec, spec.vms[0], build.Observed())
+        desired.desired_xml(spec, spec.vms[0], desired.Observed())
     )
     vm_facts = facts(spec).starts["web1"]
     assert (vm_facts.xml_fault, vm_facts.fit.found["disks"]) == ("", {str(disk): True})
@@ -154,4 +152,4 @@ def test_a_port_behind_which_there_is_no_host_is_a_fault(example):
 
 def test_no_other_node_is_asked_where_no_vm_migrates(example):
     salt = {"__pillar__": {"kvmha": example("lab")}, "__opts__": {"id": "ha-host1"}}
-    assert released.facts(salt | {"__salt__": {}, "__grains__": {}})["peers"] == {}
+    assert libvirt_migration.facts(salt | {"__salt__": {}, "__grains__": {}})["peers"] == {}

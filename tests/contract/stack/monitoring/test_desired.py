@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.runner import Result, Runner
-from kvmha.host import platforms, system_runtime
-from kvmha.monitoring import desired as build
-from kvmha.monitoring.system_timer import apply, plan
-from kvmha.pillar import load
+from kvmha.stack.host import platforms, runtime
+from kvmha.stack.monitoring import desired
+from kvmha.stack.monitoring.metrics_timer import apply, plan
+from kvmha.stack.pillar import load
 
 FIGURES = "var/lib/prometheus/node-exporter/kvmha.prom"
 
@@ -71,7 +71,7 @@ def node(tmp_path):
 def here(example, changed):
     def make(**said):
         document = changed(example("lab"), {"monitoring": said} if said else {})
-        return build.Here(load(document), document, platforms.DEBIAN, "ha-host1")
+        return desired.Here(load(document), document, platforms.DEBIAN, "ha-host1")
 
     return make
 
@@ -93,22 +93,22 @@ def test_a_plan_changes_nothing(node, here):
 
 
 def test_figures_are_set_up_once_and_taken_out_whole(node, here):
-    assert f"service:{build.UNIT}.start" in applied(node, here(metrics=True))
-    link = node.root / "etc/systemd/system/timers.target.wants" / build.UNIT
-    assert link.is_symlink() and node.active == {build.UNIT}
-    config = node.root / build.CONFIG.lstrip("/")
+    assert f"service:{desired.UNIT}.start" in applied(node, here(metrics=True))
+    link = node.root / "etc/systemd/system/timers.target.wants" / desired.UNIT
+    assert link.is_symlink() and node.active == {desired.UNIT}
+    config = node.root / desired.CONFIG.lstrip("/")
     assert config.stat().st_mode & 0o777 == 0o600
     figures = node.root / FIGURES
     figures.parent.mkdir(parents=True)
     figures.write_text("kvmha_quorate 1\n")
 
-    ours = [f"file:{path}" for path in (build.CONFIG, build.SERVICE, build.TIMER)]
+    ours = [f"file:{path}" for path in (desired.CONFIG, desired.SERVICE, desired.TIMER)]
     assert applied(node, here(metrics=True, interval="5min")) == ours
-    assert ["systemctl", "try-restart", build.UNIT] in node.ran
+    assert ["systemctl", "try-restart", desired.UNIT] in node.ran
 
     assert f"file:/{FIGURES}" in applied(node, here())
     assert node.active == set() and not link.is_symlink()
-    system_runtime.remove(node.root)  # the watcher shares it
+    runtime.remove(node.root)  # the watcher shares it
     assert [path for path in node.root.rglob("*") if path.is_file()] == []
 
 

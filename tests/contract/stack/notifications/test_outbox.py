@@ -12,17 +12,19 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.history.system_store import Store
-from kvmha.notifications import desired, schema, system, system_watcher
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.schema import Mail, Notifications
-from kvmha.notifications.system_delivery import Courier
-from kvmha.notifications.system_state import for_status
+from kvmha.model import notifications as model_notifications
+from kvmha.model.notifications import Mail, Notifications
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.checks import status
 from kvmha.observing.problems.gates import GATES
-from kvmha.operations.notify.system_node import deliveries
-from kvmha.pillar.loader import load
+from kvmha.operations.cluster.notify.on_node import deliveries
+from kvmha.stack.history.store import Store
+from kvmha.stack.notifications import desired, outbox
+from kvmha.stack.notifications import notifications as notifications_notifications
+from kvmha.stack.notifications.state_file import for_status
+from kvmha.stack.pillar.loader import load
+from kvmha.unattended.watcher import watcher
+from kvmha.unattended.watcher.delivery import Courier
 from tests.conftest import ROOT
 from tests.contract.stack.monitoring.test_desired import Node
 from tests.support import receivers
@@ -68,7 +70,7 @@ def deploy(servers, tmp_path):
         notifications = Notifications(mail=mail, webhook="secret:chat")
         secrets = {"secret:smtp": password, "secret:chat": url}
         settings = desired.Settings("alpha", "ha-host1", notifications, secrets)
-        system.apply(Node(tmp_path), settings, tmp_path)
+        notifications_notifications.apply(Node(tmp_path), settings, tmp_path)
         return settings
 
     return deployed
@@ -154,7 +156,7 @@ def test_an_old_message_is_a_problem_that_closes_no_gate(deploy, tmp_path, examp
 
 
 def test_the_port_for_tls_has_it_from_the_start(servers, deploy, tmp_path, monkeypatch):
-    monkeypatch.setattr(schema, "TLS_PORT", servers.smtps)
+    monkeypatch.setattr(model_notifications, "TLS_PORT", servers.smtps)
     deploy(port=servers.smtps)
     outbox.post("resolved", "One.", root=tmp_path, resolves="quorum_lost")
     Courier(tmp_path).deliver(0)
@@ -225,7 +227,7 @@ def test_a_damaged_or_outdated_message_holds_up_no_other(servers, deploy, tmp_pa
 
 def test_the_service_delivers_a_test_and_each_result_is_reported(servers, deploy, tmp_path):
     settings = deploy(to=("nobody@example.com", "ops@example.com"))
-    argv = [sys.executable, "-m", system_watcher.__name__, str(tmp_path)]
+    argv = [sys.executable, "-m", watcher.__name__, str(tmp_path)]
     environment = os.environ | {"PYTHONPATH": str(ROOT / "_utils"), "PATH": str(tmp_path)}
     with subprocess.Popen(argv, env=environment) as service:
         try:
@@ -239,19 +241,21 @@ def test_the_service_delivers_a_test_and_each_result_is_reported(servers, deploy
 
 def test_the_setup_converges_hides_its_secrets_and_forgets_them(deploy, tmp_path):
     settings, node = deploy(), Node(tmp_path)
-    assert system.plan(node, settings, tmp_path).changes[-1].new == "start"
-    system.apply(node, settings, tmp_path)
-    assert not system.plan(node, settings, tmp_path)
+    assert notifications_notifications.plan(node, settings, tmp_path).changes[-1].new == "start"
+    notifications_notifications.apply(node, settings, tmp_path)
+    assert not notifications_notifications.plan(node, settings, tmp_path)
     assert not files.is_open(files.below(tmp_path, desired.SETTINGS))
     others = (replace(settings, secrets={**settings.secrets, "secret:smtp": it}) for it in "ab")
-    one, other = (system.plan(node, it, tmp_path) for it in others)
+    one, other = (notifications_notifications.plan(node, it, tmp_path) for it in others)
     assert one and one.to_dict() == other.to_dict()
     outbox.post("test", "One.", root=tmp_path)
     nobody = replace(settings, notifications=Notifications())
-    assert len(system.plan(node, nobody, tmp_path).changes) == 2
-    system.apply(node, nobody, tmp_path)
+    assert len(notifications_notifications.plan(node, nobody, tmp_path).changes) == 2
+    notifications_notifications.apply(node, nobody, tmp_path)
     outbox.post("test", "Two.", root=tmp_path)
-    assert not system.plan(node, nobody, tmp_path) and node.active == {desired.UNIT}
+    assert not notifications_notifications.plan(node, nobody, tmp_path) and node.active == {
+        desired.UNIT
+    }
     assert not errors(tmp_path) and outbox.read_settings(tmp_path).secrets == {}
 
 
@@ -261,5 +265,5 @@ def test_the_setup_converges_hides_its_secrets_and_forgets_them(deploy, tmp_path
 def test_a_bad_url_is_refused_and_not_shown(url, tmp_path):
     settings = desired.Settings("alpha", "n", Notifications(webhook="secret:a"), {"secret:a": url})
     with pytest.raises(KvmhaError, match="not a valid URL") as refusal:
-        system.plan(Node(tmp_path), settings, tmp_path)
+        notifications_notifications.plan(Node(tmp_path), settings, tmp_path)
     assert "T0P" not in str(refusal.value)

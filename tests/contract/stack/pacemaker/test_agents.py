@@ -10,8 +10,8 @@ import pytest
 from kvmha.core import typed_values
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import format_agent as agent_metadata
-from kvmha.pacemaker.system_agents import AgentUse, Catalogue
+from kvmha.stack.pacemaker import format_agent
+from kvmha.stack.pacemaker.agents import AgentUse, Catalogue
 from tests.support.check_all import check_all
 
 OCF = Path("/usr/lib/ocf/resource.d")
@@ -74,7 +74,7 @@ def test_every_installed_agent_is_understood(catalogue, agent):
     defaults = {
         n: parameter.default for n, parameter in metadata.parameters.items() if parameter.default
     }
-    wrong = agent_metadata.problems(metadata, defaults, agent)
+    wrong = format_agent.problems(metadata, defaults, agent)
     assert [parameter for parameter in wrong if parameter.code != "MISSING"] == [], (
         "its own defaults are right"
     )

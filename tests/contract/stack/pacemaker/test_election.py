@@ -5,20 +5,19 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.config_backup import system_restore as restore
-from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused, StalePlan, TimedOut
 from kvmha.core.wait import eventually
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.document import parse
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources_system
-from kvmha.resources.transition import steering
-from kvmha.resources.transition import system as system_transition
-from kvmha.resources.transition.proposal import Proposal
+from kvmha.operations.cluster.config_backup import restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources.transition import steering, transition
+from kvmha.stack.resources.transition.proposal import Proposal
 from tests.support.real.cluster_of_one import SLOW_DUMMY, Inside, started
 
 OPERATIONS = [{"name": name, "interval": "0", "timeout": "10min"} for name in ("start", "stop")]
@@ -31,7 +30,7 @@ DB1 = """
 
 
 def desired(**cib):
-    return build.of_words(load_part({"cib": cib}).cib, unmanaged="keep")
+    return resources_desired.of_words(load_part({"cib": cib}).cib, unmanaged="keep")
 
 
 @pytest.fixture(scope="module")
@@ -86,7 +85,7 @@ def add(runner, name, owner="nodes/node", tag="instance_attributes"):
         root.find(f"configuration/{owner}").append(values)
         return Proposal(xml_text.text_of(root))
 
-    system_transition.transition(runner, edit, tell=give_up)
+    transition.transition(runner, edit, tell=give_up)
     assert f'id="{name}"' in pacemaker.require_cib(runner)
 
 
@@ -137,7 +136,7 @@ def test_a_start_is_noticed_when_the_scheduler_does_not_respond(node):
 
 
 def test_a_start_that_never_ends_is_given_up(node, monkeypatch):
-    monkeypatch.setattr(system_transition, "BUSY_SECONDS", 1)
+    monkeypatch.setattr(transition, "BUSY_SECONDS", 1)
     monkeypatch.setattr(steering, "seconds", lambda *_: 0)
     node.run(["touch", "/run/hold-start"])
     set_role(node, "Started")

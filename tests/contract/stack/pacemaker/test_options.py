@@ -8,8 +8,8 @@ import pytest
 
 from kvmha.core import typed_values
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import format_agent as agent_metadata
-from kvmha.pacemaker.options import FENCING_DEVICE, PROPERTIES
+from kvmha.stack.pacemaker import format_agent
+from kvmha.stack.pacemaker.options import FENCING_DEVICE, PROPERTIES
 
 FOLDERS = (Path("/usr/lib/pacemaker"), Path("/usr/libexec/pacemaker"))
 # Types that we know more exactly than the metadata of Pacemaker 2.1 tells.
@@ -31,7 +31,7 @@ def described(daemon):
         folder_of_daemon for folder_of_daemon in FOLDERS if (folder_of_daemon / daemon).exists()
     )
     text = Runner().run([str(folder / daemon), "metadata"]).stdout
-    return agent_metadata.parse(text).parameters
+    return format_agent.parse(text).parameters
 
 
 @pytest.mark.parametrize(

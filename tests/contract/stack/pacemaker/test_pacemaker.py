@@ -11,14 +11,14 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError, StalePlan
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.fencing import system_fencer as fencers
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import retries
-from kvmha.resources import system as resources
-from kvmha.resources.system_retries import status_and_limits
+from kvmha.stack.fencing import fencer
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import retries
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.system_retries import status_and_limits
 
 EXAMPLES = ["lab", "minimal", "two_node", "three_node"]
 STRANGERS = """\
@@ -37,7 +37,7 @@ STRANGERS = """\
 
 
 def wanted_of(spec, part="vms"):
-    return build.build(load(spec), "external/sbd", part)
+    return resources_desired.build(load(spec), "external/sbd", part)
 
 
 class Meddling(Runner):
@@ -90,8 +90,8 @@ def test_every_example_makes_a_cib_that_pacemaker_accepts(example, name, cib_fil
 
 @pytest.mark.parametrize("agent", ["external/sbd", "fence_sbd"])
 def test_each_part_alone_is_accepted(example, cib_file, agent):
-    for part in build.PARTS:
-        desired = build.build(load(example("three_node")), agent, part)
+    for part in resources_desired.PARTS:
+        desired = resources_desired.build(load(example("three_node")), agent, part)
         resources.apply(Runner(), desired, cib_file=str(cib_file))
         assert pacemaker.verify(Runner(), str(cib_file)) == []
 
@@ -138,7 +138,7 @@ def test_a_change_by_another_in_between_is_kept_and_the_plan_made_afresh(example
 
 
 def test_tries_are_bounded(example, cib_file, monkeypatch):
-    monkeypatch.setattr("kvmha.resources.system.TRIES", 5)
+    monkeypatch.setattr("kvmha.stack.resources.system_apply.TRIES", 5)
     runner = Meddling(cib_file, times=99)
     with pytest.raises(KvmhaError, match="5 times"):
         resources.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))
@@ -359,5 +359,5 @@ def test_verify_where_nothing_runs_is_not_clean():
 
 
 def test_fencing_does_not_answer_where_nothing_runs():
-    answer = fencers.answers(Runner(), ["ha-host1"])
+    answer = fencer.answers(Runner(), ["ha-host1"])
     assert (answer["ok"], answer["problems"]) == (False, ["Pacemaker does not run on this node"])

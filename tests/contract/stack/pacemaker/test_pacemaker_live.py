@@ -11,15 +11,15 @@ from kvmha.core.cost import meter
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
-from kvmha.corosync import system as corosync
-from kvmha.fencing import system_fencer as fencers
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources_system
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cib.resources import Resource
+from kvmha.stack.corosync import corosync
+from kvmha.stack.fencing import fencer
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources_system
 from tests.support.real.cluster_of_one import Inside, started
 
 pytestmark = [
@@ -31,7 +31,7 @@ pytestmark = [
 DEVICE = Resource(
     id="fencing-null", agent="stonith:null", params=(NvSet(values={"hostlist": "ha-host1 ghost"}),)
 )
-FENCING = build.of_words(
+FENCING = resources_desired.of_words(
     Cib(properties=(NvSet(values={"stonith-enabled": True}),), resources=(DEVICE,)),
     unmanaged="keep",
 )
@@ -66,13 +66,13 @@ def properties():
 
     def wanted():
         nvset = NvSet(values={"cluster-recheck-interval": f"{next(values)}min"})
-        return build.of_words(Cib(properties=(nvset,)), unmanaged="keep")
+        return resources_desired.of_words(Cib(properties=(nvset,)), unmanaged="keep")
 
     return wanted
 
 
 def test_the_whole_minimal_cib_is_taken_by_a_running_cluster(node, example):
-    desired = build.build(load(example("minimal")), "external/sbd")
+    desired = resources_desired.build(load(example("minimal")), "external/sbd")
     shown = resources_system.plan(node(), desired)
     first, nothing = node(), node()
     assert resources_system.apply(first, desired, shown.digest)[0] == shown
@@ -106,16 +106,22 @@ def test_a_state_that_has_nothing_to_do_starts_one_program(node, properties):
 def test_the_cluster_has_settled_when_settle_returns(node):
     quick = Resource(id="quick", agent="ocf:pacemaker:Dummy")
     off = NvSet(values={"stonith-enabled": False})
-    desired = build.of_words(Cib(properties=(off,), resources=(quick,)), unmanaged="keep")
+    desired = resources_desired.of_words(
+        Cib(properties=(off,), resources=(quick,)), unmanaged="keep"
+    )
     resources_system.apply(node(), desired)
     messages: list[str] = []
     pacemaker.settle(node(), 60, messages.append)
     (resource,) = pacemaker.status(node())["resources"]
     assert (resource["id"], resource["role"]) == ("quick", "Started")
-    plan = resources_system.plan(node(), build.of_words(Cib(properties=(off,)), unmanaged="remove"))
+    plan = resources_system.plan(
+        node(), resources_desired.of_words(Cib(properties=(off,)), unmanaged="remove")
+    )
     assert plan.disruption is Disruption.RESOURCE_RESTART
     assert plan.placement == {"quick": (("ha-host1",), ())}
-    resources_system.apply(node(), build.of_words(Cib(properties=(off,)), unmanaged="remove"))
+    resources_system.apply(
+        node(), resources_desired.of_words(Cib(properties=(off,)), unmanaged="remove")
+    )
     pacemaker.settle(node(), 120)
     assert pacemaker.status(node())["resources"] == []
 
@@ -139,20 +145,20 @@ def test_fencing_answers_and_fences_with_a_device_that_works(node):
     resources_system.apply(node(), FENCING)
 
     def missing() -> str:
-        return "; ".join(fencers.answers(node(), ["ha-host1", "ghost"])["problems"])
+        return "; ".join(fencer.answers(node(), ["ha-host1", "ghost"])["problems"])
 
     eventually(missing, timeout=120)
-    answer = fencers.answers(node(), ["ha-host1", "elsewhere"])
+    answer = fencer.answers(node(), ["ha-host1", "elsewhere"])
     assert answer["nodes"]["ha-host1"] == ["fencing-null"]
     assert answer["problems"] == ["no device can fence elsewhere"]
-    assert fencers.fence(node(), "ghost", timeout=120) > 0
+    assert fencer.fence(node(), "ghost", timeout=120) > 0
     events = pacemaker.status(node())["fencing_history"]
     assert [(event["target"], event["status"]) for event in events] == [("ghost", "success")]
 
 
 def test_fencing_what_no_device_reaches_fails_in_the_fencers_words(node):
     with pytest.raises(CommandFailed, match="elsewhere"):
-        fencers.fence(node(), "elsewhere", timeout=5)
+        fencer.fence(node(), "elsewhere", timeout=5)
 
 
 def test_status_of_both_daemons(node, tmp_path):

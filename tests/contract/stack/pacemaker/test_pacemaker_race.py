@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from kvmha.pacemaker import system as pacemaker
+from kvmha.stack.pacemaker import pacemaker
 from tests.support import race
 from tests.support.real.cluster_of_one import Inside, started
 

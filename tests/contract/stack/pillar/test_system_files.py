@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from salt.utils.yamlloader import SaltYamlSafeLoader
 
-from kvmha.pillar import system as pillar_files
+from kvmha.stack.pillar import system_files as pillar_files
 
 GREETING = "kvmha:\n  cluster: {name: älpha}\n"
 

@@ -13,20 +13,20 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_job import Job
-from kvmha.migration import system_master as migration
+from kvmha.jobs.health import latest
+from kvmha.jobs.job import Job
 from kvmha.observing.problems import gates
 from kvmha.observing.problems.checks import status
-from kvmha.operations.maintenance import system_master as maintenance
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.operations.patch import system_master as patch
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load
-from kvmha.resources import desired
-from kvmha.resources import system as resources
-from kvmha.resources.system_domains import adopted
-from kvmha.resources.transition import system_simulation as simulation
+from kvmha.operations.host.maintenance import on_master as maintenance
+from kvmha.operations.host.patch import on_master as patch
+from kvmha.operations.vm.migration import on_master as migration
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources.system_domains import adopted
+from kvmha.stack.resources.transition import simulation
 from tests.conftest import ROOT
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support import round_trip

@@ -11,9 +11,9 @@ import yaml
 
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
 from tests.conftest import ROOT
 from tests.support.real.simulated import Simulated
 
@@ -29,7 +29,7 @@ def test_case(path, example, changed, tmp_path):
     cluster = Simulated(before, tmp_path)
     cluster.happens()
     (tmp_path / "cib.xml").write_text(cluster.text)
-    desired = build.build(after, "external/sbd")
+    desired = resources_desired.build(after, "external/sbd")
     plan = resources.plan(Runner(), desired, str(tmp_path / "cib.xml"))
     plan.refuse_above(permission(case["hits"]))
     for name in case["hits"]:

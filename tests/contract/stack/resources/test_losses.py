@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
 from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
@@ -71,17 +71,22 @@ def test_plan_tells_it_of_the_cluster_as_it_would_be(cluster, example, changed):
     smaller = {f"nodes[{i}].capacity": {"memory": "33GiB", "cpus": 32} for i in (0, 1)}
     spec = load(changed(example("placement"), smaller))
     runner = Runner()
-    plan = resources.plan(runner, build.build(spec, "external/sbd"), path, losses=True)
+    plan = resources.plan(runner, resources_desired.build(spec, "external/sbd"), path, losses=True)
     assert plan.changes
     lost = [note for note in plan.notes if note.startswith("without ha-host")]
     assert any(note.startswith("without ha-host1 no node can run") for note in lost)
-    assert resources.plan(Runner(), build.build(spec, "external/sbd"), path).digest == plan.digest
+    assert (
+        resources.plan(Runner(), resources_desired.build(spec, "external/sbd"), path).digest
+        == plan.digest
+    )
     assert runner.started <= 8
 
 
 def test_plan_says_when_any_node_can_be_lost(cluster):
     spec, path = cluster()
-    plan = resources.plan(Runner(), build.build(spec, "external/sbd"), path, losses=True)
+    plan = resources.plan(
+        Runner(), resources_desired.build(spec, "external/sbd"), path, losses=True
+    )
     assert not plan and WELL in plan.notes
 
 
@@ -95,7 +100,7 @@ def test_planning_goes_on_where_an_order_waits_for_what_never_comes(example, tmp
     simulated.happens()
     path = tmp_path / "cib.xml"
     path.write_text(simulated.text)
-    desired = build.build(spec, "external/sbd")
+    desired = resources_desired.build(spec, "external/sbd")
     plan = resources.plan(Runner(), desired, path, losses=True)
     assert not plan
     assert resources.losses(Runner(), path) == {node: [] for node in NODES}

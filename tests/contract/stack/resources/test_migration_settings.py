@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.config_backup import older_cib
 from kvmha.core.plan import Disruption
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker.cib import marks, read, versions
-from kvmha.pacemaker.cib.document import KEEP, parse
-from kvmha.pillar import load
-from kvmha.resources import desired
-from kvmha.resources import system as resources
-from kvmha.resources.shorthands import PARTS
+from kvmha.operations.cluster.config_backup import older_cib
+from kvmha.stack.pacemaker.cib import marks, read, versions
+from kvmha.stack.pacemaker.cib.document import KEEP, parse
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.shorthands import PARTS
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.simulated import Simulated
 

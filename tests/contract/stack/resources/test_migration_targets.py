@@ -6,23 +6,23 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
-from kvmha.config_backup import system_restore as restore
-from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.operations.rolling_restart import system_node as restart
-from kvmha.operations.vm_move import system_node as move
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pillar import load
-from kvmha.resources import desired
-from kvmha.resources import system as resources
-from kvmha.resources import system as resources_system
-from kvmha.resources.transition import system_simulation as simulation
+from kvmha.operations.cluster.config_backup import restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.host.rolling_restart import on_node as restart
+from kvmha.operations.vm.move import on_node as move
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources.transition import simulation
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.simulated import Simulated
 

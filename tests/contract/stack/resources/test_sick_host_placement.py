@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.agents.state import NO_STARTS
 from kvmha.core.runner import Runner
-from kvmha.host_health.system_marks import _vms_stick
-from kvmha.pacemaker import format_crm_simulate
-from kvmha.pillar import load
-from kvmha.resources.transition.system_simulation import simulate, with_down
+from kvmha.stack.agents.state import NO_STARTS
+from kvmha.stack.host_health.marks import _vms_stick
+from kvmha.stack.pacemaker import format_crm_simulate
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.transition.simulation import simulate, with_down
 from tests.conftest import slow
 from tests.contract.stack.resources.test_uplink_watch import deployed, moves, vm, with_attribute
 from tests.support.real.uplink_hosts import HOSTS, A, B, C

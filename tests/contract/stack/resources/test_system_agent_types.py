@@ -6,12 +6,12 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.system_agents import Catalogue
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources_system
-from kvmha.resources.system_agent_types import Typed
+from kvmha.stack.pacemaker.agents import Catalogue
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources.system_agent_types import Typed
 
 MOUNT = {"device": "/dev/disk/by-id/san", "directory": "/srv/a", "fstype": "ocfs2"}
 
@@ -26,7 +26,7 @@ def plan(tmp_path):
         runner = runner or Runner()
         part = load_part({"cib": words, **document})
         types = Typed(Catalogue(runner, tmp_path / "cache"), refuse=part.agents == "refuse")
-        return act(runner, build.of_words(part.cib, types=types), cib_file=str(path))
+        return act(runner, desired.of_words(part.cib, types=types), cib_file=str(path))
 
     return call
 
@@ -110,7 +110,7 @@ def test_parameters_of_a_vm_are_held_against_the_metadata_of_its_agent(example, 
     path.write_text(cib.EMPTY)
     with pytest.raises(InvalidInput) as caught:
         resources_system.plan(
-            Runner(), build.build(spec, "fence_sbd", types=types), cib_file=str(path)
+            Runner(), desired.build(spec, "fence_sbd", types=types), cib_file=str(path)
         )
     assert {problem.place: problem.code for problem in caught.value.problems} == {
         "cib:primitive/vm-web1/param.migration_downtim": "UNKNOWN_OPTION",

@@ -8,13 +8,13 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.deployment import cluster_plan, preview
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.host import system as host
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
-from kvmha.resources import system_removal as removal
+from kvmha.operations.deployment import cluster_plan, preview
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_removal as removal
 from tests.support.real.simulated import Simulated
 
 STRANGER = '<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"/>'
@@ -45,7 +45,10 @@ def standing(example, changed, tmp_path):
 
     def plans(**more) -> tuple[Plan, Plan]:
         spec = load(changed(before, {"vms[2].state": "absent"} | more))
-        runner, desired = Reading(tmp_path / "cib.xml"), build.build(spec, "external/sbd")
+        runner, desired = (
+            Reading(tmp_path / "cib.xml"),
+            resources_desired.build(spec, "external/sbd"),
+        )
         vm = removal.former(spec, "ap1")
         return resources.plan(runner, desired), removal.plan_vm(runner, spec, vm, desired).plan
 
@@ -106,7 +109,7 @@ def test_a_name_that_nobody_knows_is_refused_with_the_nearest(
     typo = {"vms[4]": {"name": "db11", "state": "absent"}}
     spec = load(changed(example("ap_db"), typo))
     monkeypatch.setattr(host, "mounts", lambda: {"/srv/vmstore": {"device": "x", "type": "ocfs2"}})
-    desired = build.build(spec, "external/sbd")
+    desired = resources_desired.build(spec, "external/sbd")
     with pytest.raises(KvmhaError, match=r"but was not found.*did you mean 'db1'\?"):
         removal.plan_vm(Reading(path), spec, removal.former(spec, "db11"), desired)
     # The plan of a first deployment cannot see this, and the run must not fail half-way.
@@ -127,7 +130,10 @@ def leaving(example, changed, tmp_path):
         (tmp_path / "cib.xml").write_text(text)
         absent = [{"name": "a", "state": "absent", **of_a}, {"name": "b", "state": "absent"}]
         spec = load(before | {"vms": [*absent, vms[2]], "vm_defaults": {"stop_timeout": "1min"}})
-        desired, others = build.build(spec, "external/sbd"), allow and Allowance.from_pillar(allow)
+        desired, others = (
+            resources_desired.build(spec, "external/sbd"),
+            allow and Allowance.from_pillar(allow),
+        )
         runner = Reading(tmp_path / "cib.xml")
         return removal.plan_vm(runner, spec, spec.former_vms[0], desired, others)
 

@@ -11,14 +11,14 @@ from kvmha.core import runner, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import format_crm_simulate
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge, room, versions
-from kvmha.pillar import load
-from kvmha.resources import desired, system_room
-from kvmha.resources import system as resources
-from kvmha.resources.transition.system_simulation import simulate, with_down
+from kvmha.stack.pacemaker import format_crm_simulate
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge, room, versions
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired, system_room
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources.transition.simulation import simulate, with_down
 from tests.support.real.cluster_of_three import HOSTS, _usr
 from tests.support.real.simulated import Simulated
 

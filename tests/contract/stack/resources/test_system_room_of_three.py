@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.resources import system_room
-from kvmha.resources.schema_placement import Placement
+from kvmha.model.placement import Placement
+from kvmha.stack.resources import system_room
 from tests.support.real.cluster_of_three import HOSTS
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 

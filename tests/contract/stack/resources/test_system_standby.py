@@ -6,11 +6,11 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load
-from kvmha.resources import desired
-from kvmha.resources import system as resources
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_standby as standby
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.cluster_of_one import Inside, started
 from tests.support.real.simulated import Simulated

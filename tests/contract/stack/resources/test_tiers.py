@@ -13,7 +13,7 @@ from __future__ import annotations
 import pytest
 import yaml
 
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.support.real.simulated import Simulated
 

@@ -8,14 +8,13 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources_system
-from kvmha.resources import tiers
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cib.resources import Resource
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired, tiers
+from kvmha.stack.resources import system_apply as resources_system
 from tests.support.real.cluster_of_one import Inside, started
 
 ADDRESS = "192.168.56.200"
@@ -38,7 +37,7 @@ def wanted(example, changed):
         resources=(*dummies, *tiers.resources(spec)),
         constraints=tuple(tiers.constraints(spec)),
     )
-    return build.of_words(own, unmanaged="keep")
+    return desired.of_words(own, unmanaged="keep")
 
 
 def addresses(node):

@@ -8,17 +8,17 @@ from lxml.builder import E
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
-from kvmha.deployment import outline
-from kvmha.deployment.cluster_plan import CLUSTER, Line
-from kvmha.pacemaker import format_crm_simulate
-from kvmha.pacemaker.cib import document, merge
-from kvmha.pillar import load
-from kvmha.resources.agents import switch
-from kvmha.resources.desired import build
-from kvmha.resources.transition import steering
-from kvmha.resources.transition.system_impact import with_impact
-from kvmha.resources.transition.system_simulation import played, simulate, with_down, with_up
-from kvmha.resources.uplink_watch import networks
+from kvmha.operations.deployment import outline
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Line
+from kvmha.stack.pacemaker import format_crm_simulate
+from kvmha.stack.pacemaker.cib import document, merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.agents import switch
+from kvmha.stack.resources.desired import build
+from kvmha.stack.resources.transition import steering
+from kvmha.stack.resources.transition.impact import with_impact
+from kvmha.stack.resources.transition.simulation import played, simulate, with_down, with_up
+from kvmha.stack.resources.uplink_watch import networks
 from tests.support.real.uplink_hosts import HOSTS, A, B, C, Hosts
 
 LINKED = "kvmha-has-uplink-eth0"

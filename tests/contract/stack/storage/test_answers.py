@@ -14,9 +14,9 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.storage import system_answers as answers
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
 from tests.support.real import disks
 
 

@@ -11,10 +11,10 @@ import pytest
 from kvmha.core.errors import Refused, StalePlan
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.storage.gfs2 import system as gfs2
-from kvmha.storage.local import system as local
-from kvmha.storage.ocfs2 import system as ocfs2
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.gfs2 import gfs2
+from kvmha.stack.storage.local import local
+from kvmha.stack.storage.ocfs2 import ocfs2
 from tests.conftest import slow
 from tests.support.real import disks
 

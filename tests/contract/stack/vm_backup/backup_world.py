@@ -20,32 +20,28 @@ from typing import Any
 import pytest
 import yaml
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
-from kvmha.host import system as host
-from kvmha.jobs import system_vm_power as power
-from kvmha.operations.vm_snapshot import system_node as snapshots
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
-from kvmha.pillar import load
-from kvmha.storage import system_answers
-from kvmha.vm_backup import system_node as backups
-from kvmha.vm_backup.restore import system_node as restores
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vms import system_leftovers as leftovers
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms import system_stalls
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.domain.desired import Observed, desired_xml
-from kvmha.vms.libvirt.system_binding import Binding
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.operations.vm.restore import on_node as restores
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
+from kvmha.stack.vm_backup import on_node as backups
+from kvmha.stack.vms import leftovers, running_disks, stalls, vm_power
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays, system_definition
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
+from kvmha.stack.vms.libvirt.binding import Binding
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.snapshots.machine import Machine
 from tests.conftest import ROOT
 from tests.support.backup_site import Site, run
 
@@ -53,7 +49,7 @@ EXAMPLE = ROOT / "pillar/examples/lab.sls"
 NAME, NODE = "model", "ha-host1"
 VM = {"name": NAME, "memory": "32MiB", "type": "qemu"}
 SECTOR, CLUSTER = 512, 65536
-MINION = vm_files.Minion(NODE, str, str, str, lambda _: str)
+MINION = system_definition.Minion(NODE, str, str, str, lambda _: str)
 BY_HAND = """<disk type='file'><driver type='qcow2' discard='unmap'/><source file='{}'/>
 <target dev='sdg' bus='scsi'/></disk>"""
 
@@ -207,7 +203,7 @@ class World:
         """Without ``live``, the running VM keeps its set of disks until its next start."""
         self._load()
         cluster = self.here.cluster
-        vm_files.apply(self.runner, MINION, cluster, self.here.vm(NAME), None, live=live)
+        system_definition.apply(self.runner, MINION, cluster, self.here.vm(NAME), None, live=live)
         if self.runs:
             running_disks.apply(self.runner, self.blocks, cluster, str)
             for letter in self.in_pillar & set(self._disks()):
@@ -342,13 +338,13 @@ def _stand_in_for_the_cluster(patch: pytest.MonkeyPatch, world: World) -> None:
     patch.setattr(pacemaker, "status", status)
     patch.setattr(pacemaker, "query", lambda *_: None)
     patch.setattr(Machine, "is_kept_stopped", lambda _: not world.runs)
-    patch.setattr(power, "plan_stop", lambda *_, **__: Plan())
-    patch.setattr(power, "stop", lambda *_, **__: (world.stop(), Plan())[1])
-    patch.setattr(power, "start", lambda *_, **__: (world.start(), Plan())[1])
+    patch.setattr(vm_power, "plan_stop", lambda *_, **__: Plan())
+    patch.setattr(vm_power, "stop", lambda *_, **__: (world.stop(), Plan())[1])
+    patch.setattr(vm_power, "start", lambda *_, **__: (world.start(), Plan())[1])
     patch.setattr(leftovers, "_refuse_used", lambda *_: None)
     patch.setattr(host, "type_at", lambda _: "ocfs2")
-    patch.setattr(system_answers, "before_reading", lambda *_: None)
-    patch.setattr(system_stalls, "FOLDER", world.site.folder / "stalled")
+    patch.setattr(answers, "before_reading", lambda *_: None)
+    patch.setattr(stalls, "FOLDER", world.site.folder / "stalled")
     patch.setattr(Binding, "is_here", lambda: False)
 
 

@@ -16,13 +16,15 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
-from kvmha.vm_backup import system_due, system_node, system_timer
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store import system_directory, system_draft
-from kvmha.vm_backup.take import system as system_backup
-from kvmha.vm_backup.transfer import system_save, system_stream
-from kvmha.vms.system_lock import ask_to_end, holder, vm_lock
-from kvmha.vms.tasks import system as tasks
+from kvmha.stack.vm_backup import on_node
+from kvmha.stack.vm_backup.store import directory, store
+from kvmha.stack.vm_backup.store import draft as store_draft
+from kvmha.stack.vm_backup.take import take
+from kvmha.stack.vm_backup.transfer import save as transfer_save
+from kvmha.stack.vm_backup.transfer import stream
+from kvmha.stack.vms.lock import ask_to_end, holder, vm_lock
+from kvmha.stack.vms.tasks import tasks
+from kvmha.unattended import backup_schedule, backups_due
 from tests.support.backup_site import run, site
 
 DISKS = [
@@ -45,7 +47,7 @@ def vm(host):
     (host.files / "b.raw").write_bytes(b"raw!" * 2**18)
     host.virsh("create", "--paused")
     yield host
-    if system_backup.Running(host.here, host.vm).is_active():
+    if take.Running(host.here, host.vm).is_active():
         host.virsh("destroy")
     shutil.rmtree(host.backups, ignore_errors=True)
     shutil.rmtree(host.files.with_name(".tasks"), ignore_errors=True)
@@ -79,7 +81,7 @@ def test_changes_are_saved_while_the_vm_runs_and_while_it_is_stopped(vm):
     first = vm.back_up()
     write(vm, "write -P 2 1M 64k")
     write(vm, "write -z 2M 64k")
-    assert f"incremental on {first.name}" in system_backup.plan(vm.here, "saved").text()
+    assert f"incremental on {first.name}" in take.plan(vm.here, "saved").text()
     second = vm.back_up()
     assert (second.parent, [it.is_incremental for it in second.disks]) == (
         first.name,
@@ -153,27 +155,27 @@ def test_a_damaged_backup_is_listed_as_such_and_not_built_on(vm):
     (vm.backups / first.name / "vda.qcow2").unlink()
     assert not vm.back_up().parent
     shutil.copytree(vm.backups, vm.nas / "former/saved")
-    assert system_node.listing(vm.here).others == ("former",)
-    listed = system_node.listing(vm.here, ("saved",), "former").backups
+    assert on_node.listing(vm.here).others == ("former",)
+    listed = on_node.listing(vm.here, ("saved",), "former").backups
     assert ["missing" in entry.error for entry in listed] == [True, False]
     removed = replace(vm.here, cluster=replace(vm.here.cluster, vms=()))
-    assert system_node.listing(removed, ("sa*",), "former").backups == listed
-    assert not system_node.listing(removed, ("x*", "../*"), "former").backups
+    assert on_node.listing(removed, ("sa*",), "former").backups == listed
+    assert not on_node.listing(removed, ("x*", "../*"), "former").backups
     with pytest.raises(KvmhaError, match="not the name"):
-        system_node.listing(vm.here, (), "..")
+        on_node.listing(vm.here, (), "..")
 
 
 def during_the_copy(monkeypatch, act):
     """Call ``act`` after the first disk of the next backup."""
-    save = system_save.save
+    save = transfer_save.save
 
     def save_and_act(*given, **named):
-        monkeypatch.setattr(system_save, "save", save)
+        monkeypatch.setattr(transfer_save, "save", save)
         digest = save(*given, **named)
         act()
         return digest
 
-    monkeypatch.setattr(system_save, "save", save_and_act)
+    monkeypatch.setattr(transfer_save, "save", save_and_act)
     monkeypatch.setattr(tasks, "_CHECK_SECONDS", 0)
 
 
@@ -193,11 +195,11 @@ def test_a_cancelled_backup_is_no_failure(vm, monkeypatch):
 
 
 def test_the_timer_takes_one_backup_in_a_process_of_its_own(vm, monkeypatch, tmp_path):
-    monkeypatch.setattr(system_due, "_own_vms", lambda _: [vm.vm])  # a stand-in for Pacemaker
-    monkeypatch.setattr(system_timer, "POLL_SECONDS", 0.05)
+    monkeypatch.setattr(backups_due, "_own_vms", lambda _: [vm.vm])  # a stand-in for Pacemaker
+    monkeypatch.setattr(backup_schedule, "POLL_SECONDS", 0.05)
     vm.set(every=365 * 86_400_000)
     for _ in range(2):
-        system_timer.Dispatcher(lambda: vm.here, tmp_path).run()
+        backup_schedule.Dispatcher(lambda: vm.here, tmp_path).run()
     assert (vm.verify(), vm.leftovers()) == ([vm.history().backups.good.backup], [])
 
 
@@ -206,7 +208,7 @@ def test_a_backup_waits_for_a_free_slot(vm):
     here = replace(vm.here, tell=lambda line: ask_to_end(str(vm.files), line))
     with vm_lock(f"{vm.files.parent}/backup@1", "another backup"):
         with pytest.raises(Refused, match="waiting for"):
-            system_backup.back_up(here, "saved")
+            take.back_up(here, "saved")
         vm.set(at_once=2)
         assert vm.back_up()
 
@@ -216,14 +218,14 @@ def test_a_full_nas_is_refused_before_the_freeze_and_recovers_by_expiry(vm):
     vm.back_up()
     last = vm.back_up(full=True)
     (vm.nas / "filler").write_bytes(bytes(shutil.disk_usage(vm.nas).free))
-    for function in (system_backup.plan, system_backup.back_up):
+    for function in (take.plan, take.back_up):
         with pytest.raises(KvmhaError, match="are free"):
             function(vm.here, "saved")
     assert vm.history().bitmaps == (last.bitmap,), "no export has begun"
     vm.set(keep=1)
     with store.in_use(vm.here.cluster, "saved"), pytest.raises(KvmhaError, match="are free"):
         vm.back_up()
-    assert "expire first" in system_backup.plan(vm.here, "saved").text()
+    assert "expire first" in take.plan(vm.here, "saved").text()
     assert [last.name, vm.back_up().name] == store.names(vm.backups)
 
 
@@ -239,7 +241,7 @@ def test_a_backup_ends_at_the_reserve_of_the_cluster_filesystem(vm, monkeypatch)
         vm.back_up()
     assert (vm.verify(), vm.leftovers()) == ([], [])
     with pytest.raises(KvmhaError, match="needs a reserve"):
-        system_backup.plan(vm.here, "saved")
+        take.plan(vm.here, "saved")
 
 
 def without(path, *keys):
@@ -261,7 +263,7 @@ def test_only_own_backups_expire_and_none_builds_on_those_of_the_first_release(v
         (vm.backups / ".partial" / draft).mkdir()
     os.utime(vm.backups / ".partial/abandoned", (0, 0))
     new = vm.back_up()
-    listed = {it.name: it.is_foreign for it in system_node.listing(vm.here).backups}
+    listed = {it.name: it.is_foreign for it in on_node.listing(vm.here).backups}
     assert (new.parent, listed) == ("", {upgraded.name: True, new.name: False})
     assert [it.name for it in vm.backups.glob(".partial/*")] == [f"{upgraded.identity}-busy"]
 
@@ -272,20 +274,20 @@ def test_a_deletion_takes_what_builds_on_the_backup(vm):
     removed = replace(vm.here, cluster=replace(vm.here.cluster, vms=()))
     second = vm.back_up()
     request = (removed, "saved", (second.name,), "")
-    stale = system_node.plan_deletion(*request)
+    stale = on_node.plan_deletion(*request)
     vm.back_up()
     os.truncate(vm.backups / second.name / "vdb.qcow2", 2**19)
-    assert [bool(it.error) for it in system_node.listing(removed).backups] == [False, True, True]
+    assert [bool(it.error) for it in on_node.listing(removed).backups] == [False, True, True]
     with pytest.raises(StalePlan):
-        system_node.delete(*request, stale.digest)
-    todo = system_node.plan_deletion(*request)
+        on_node.delete(*request, stale.digest)
+    todo = on_node.plan_deletion(*request)
     assert f"builds on {second.name}" in todo.text()
     with store.in_use(vm.here.cluster, "saved"), pytest.raises(Refused, match="in use"):
-        system_node.delete(*request, todo.digest)
-    system_node.delete(*request, todo.digest)
+        on_node.delete(*request, todo.digest)
+    on_node.delete(*request, todo.digest)
     assert {it.name for it in vm.backups.iterdir()} == {first.name, ".partial"}
-    assert not system_node.plan_deletion(*request)
-    assert "is missing" in system_backup.plan(vm.here, "saved").text()
+    assert not on_node.plan_deletion(*request)
+    assert "is missing" in take.plan(vm.here, "saved").text()
 
 
 def test_only_what_a_restore_accepts_is_published(vm):
@@ -318,24 +320,24 @@ def test_smb_may_refuse_a_rename_or_lose_writes(vm, monkeypatch, tmp_path):
         rename(old, new)
 
     def crash():
-        system_draft.SMB_STATISTICS.write_text("1 session 1 share reconnects")
+        store_draft.SMB_STATISTICS.write_text("1 session 1 share reconnects")
         with next(vm.backups.glob(".partial/*/vda.qcow2")).open("r+b") as disk:
             os.pwrite(disk.fileno(), b"stale", 2**16 - 8)
 
     monkeypatch.setattr(files, "rename", strict_rename)
-    monkeypatch.setattr(system_draft, "SMB_STATISTICS", tmp_path / "Stats")
+    monkeypatch.setattr(store_draft, "SMB_STATISTICS", tmp_path / "Stats")
     during_the_copy(monkeypatch, crash)
     with pytest.raises(KvmhaError, match="has lost writes"):
         vm.back_up()
-    during_the_copy(monkeypatch, system_draft.SMB_STATISTICS.unlink)
+    during_the_copy(monkeypatch, store_draft.SMB_STATISTICS.unlink)
     assert [vm.back_up().name] == vm.verify()
 
 
 def test_nothing_waits_long_for_a_dead_nas(vm, monkeypatch):
     """A sleep is the stand-in for a hard mount."""
     monkeypatch.setattr(store, "entries", lambda _: time.sleep(5))
-    monkeypatch.setattr(system_directory, "CONTACT_SECONDS", 0.1)
-    for function in (system_backup.back_up, lambda here, _: system_node.listing(here)):
+    monkeypatch.setattr(directory, "CONTACT_SECONDS", 0.1)
+    for function in (take.back_up, lambda here, _: on_node.listing(here)):
         with pytest.raises(KvmhaError, match="nas has not responded"):
             function(vm.here, "saved")
     assert "not responded" in vm.history().backups.last.error and not vm.history().bitmaps
@@ -345,17 +347,17 @@ def test_qemu_responds_while_the_copy_waits_for_the_nas(vm, monkeypatch):
     """virsh stands in for a slow write. To stop its CPUs, QEMU awaits all NBD requests."""
 
     def suspend(_stream, start, _length, how):
-        if (start, how) == (0, system_stream._BEGIN_WRITING):
+        if (start, how) == (0, stream._BEGIN_WRITING):
             commands = "resume saved; suspend saved"
             vm.here.runner.run(["virsh", "--connect", vm.here.uri, commands], timeout=20)
 
     write(vm, "write -P 1 0 8M")
-    monkeypatch.setattr(system_stream, "_sync_range", suspend)
+    monkeypatch.setattr(stream, "_sync_range", suspend)
     assert_equal(vm, vm.back_up())
 
 
 def test_the_preview_of_a_deletion_leaves_no_file(host):
-    assert not system_node.plan_deletion(host.here, "misspelt", ("20270101T000000Z",))
+    assert not on_node.plan_deletion(host.here, "misspelt", ("20270101T000000Z",))
     assert not list(host.files.parent.glob(".misspelt*"))
 
 

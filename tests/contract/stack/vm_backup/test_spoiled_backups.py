@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.vm_backup import system_node
-from kvmha.vm_backup.restore import system_node as restores
-from kvmha.vm_backup.restore import system_survey
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.transfer.system_load import Damaged
+from kvmha.operations.vm.restore import on_node as restores
+from kvmha.operations.vm.restore import survey
+from kvmha.stack.vm_backup import on_node
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.transfer.load import Damaged
 from tests.contract.stack.vm_backup.test_on_node import assert_equal, host, vm  # noqa: F401
 from tests.support.real import disks
 
@@ -22,20 +22,20 @@ def test_a_deleted_backup_is_not_the_last_one(vm):
     first, second = vm.back_up(), vm.back_up()
     for doomed, left in ((second, first.time), (first, 0)):
         request = (vm.here, "saved", (doomed.name,), "")
-        system_node.delete(*request, system_node.plan_deletion(*request).digest)
+        on_node.delete(*request, on_node.plan_deletion(*request).digest)
         assert attempts(vm).good.time == attempts(vm).last.time == left
     assert not vm.back_up().parent
 
 
 def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mended(vm, monkeypatch):
     def restore():
-        request = system_survey.Request("saved", last.name, to="clone")
+        request = survey.Request("saved", last.name, to="clone")
         restores.restore(vm.here, request, restores.preview(vm.here, request).plan.digest)
 
     def damaged():
-        return [it.name for it in system_node.listing(vm.here).backups if it.error]
+        return [it.name for it in on_node.listing(vm.here).backups if it.error]
 
-    monkeypatch.setattr(system_survey, "_folder", lambda *_: vm.files.with_name("clone"))
+    monkeypatch.setattr(survey, "_folder", lambda *_: vm.files.with_name("clone"))
     first, second, last = (vm.back_up() for _ in range(3))
     file = str(vm.backups / second.name / "vda.qcow2")
     disks.write(file, 60_000, b"x")
@@ -43,7 +43,7 @@ def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mend
         restore()
     assert damaged() == [second.name, last.name]
     assert attempts(vm).good.time == first.time and "wrong data" in attempts(vm).last.error
-    preview = restores.preview(vm.here, system_survey.Request("saved", to="clone"))
+    preview = restores.preview(vm.here, survey.Request("saved", to="clone"))
     assert f"has found {second.name}/vda.qcow2 damaged" in preview.plan.text()
     assert not vm.back_up().parent
     disks.write(file, 60_000, b"\0")

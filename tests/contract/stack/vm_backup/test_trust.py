@@ -9,12 +9,11 @@ import pytest
 
 from kvmha.core.errors import KvmhaError, Refused, UnsafePath
 from kvmha.core.values import MIB
-from kvmha.vm_backup.proof import system as proof
-from kvmha.vm_backup.proof import system_boot as boot
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store.system_draft import Draft
-from kvmha.vm_backup.store.system_source import find
-from kvmha.vm_backup.transfer.system_load import Damaged
+from kvmha.stack.vm_backup.proof import boot, proof
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store.draft import Draft
+from kvmha.stack.vm_backup.store.source import find
+from kvmha.stack.vm_backup.transfer.load import Damaged
 from tests.contract.stack.vms.guard.test_guard import Marker, qcow2, with_backing, with_data_file
 from tests.support import backup_site
 from tests.support.backup_site import run

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.vms import desired_monitor as guest_monitor
-from kvmha.vms.domain import desired as build
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain import desired
 from tests.contract.agents.test_guest_monitor_agent import resource_agent
 from tests.contract.stack.vms.libvirt.test_client import private_libvirtd, virsh
 from tests.support.real import agent_guest
@@ -42,7 +42,7 @@ def ask(spec, tmp_path, monkeypatch):
 
     def run():
         done = subprocess.run(
-            [*as_system(tmp_path), guest_monitor.path(spec, spec.vms[0])],
+            [*as_system(tmp_path), desired_monitor.path(spec, spec.vms[0])],
             capture_output=True, text=True, check=False, timeout=120,
         )  # fmt: skip
         return done.returncode, (done.stdout + done.stderr).strip()
@@ -51,7 +51,7 @@ def ask(spec, tmp_path, monkeypatch):
 
 
 def test_guest_is_up_while_its_agent_answers_and_not_after_a_panic(spec, libvirt, agent, ask):
-    log = Path(build.serial_log(spec, spec.vms[0]))
+    log = Path(desired.serial_log(spec, spec.vms[0]))
     code, output = agent("start")
     assert code == 0, output
     assert "the guest agent starts" in log.read_text(), "it was up before its agent"
@@ -63,7 +63,7 @@ def test_guest_is_up_while_its_agent_answers_and_not_after_a_panic(spec, libvirt
         lambda: "" if "Kernel panic" in log.read_text() else "it lives", timeout=120, interval=0.1
     )
     impatient = replace(spec.vms[0], monitor=replace(spec.vms[0].monitor, timeout=3000))
-    Path(guest_monitor.path(spec, impatient)).write_text(guest_monitor.script(spec, impatient))
+    Path(desired_monitor.path(spec, impatient)).write_text(desired_monitor.script(spec, impatient))
     assert ask() == (1, "the guest agent does not answer")
     code, output = agent("monitor")
     assert code == 1

@@ -7,24 +7,21 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.deployment import system_copies
-from kvmha.host import system as host
-from kvmha.vms import system_images as images
-from kvmha.vms import system_lock as lock
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays, system_live, system_offers
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import DISK_MOVE
+from kvmha.operations.deployment import system_copies
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vms import images, lock, running_disks
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays, system_definition, system_live, system_offers
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.snapshots import layers
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import DISK_MOVE
 from tests.conftest import slow
 from tests.contract.stack.vms.test_running_disks import MINION, Site, kill_after
 from tests.support import backup_site
@@ -38,7 +35,7 @@ class Home(Site):
 
     def deploy(self, **disk):
         spec = self.spec(**disk)
-        return vm_files.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
+        return system_definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
 
     def stored(self) -> tuple[str, str]:
         (disk,) = overlays.disks(domain.parse(self.xml.read_text())).values()
@@ -64,7 +61,7 @@ class Home(Site):
 def home(example, changed, tmp_path, monkeypatch):
     monkeypatch.setattr(host, "type_at", lambda _: "ocfs2")
     monkeypatch.setattr(system_offers, "gather", lambda *_: {})
-    monkeypatch.setattr(vm_files, "_runs_here", lambda *_: False)
+    monkeypatch.setattr(system_definition, "_runs_here", lambda *_: False)
     vm = {"name": "web1", "memory": "32MiB", "type": "qemu"}
     vm["disks"] = [{"file": "disk0.raw", "size": "32MiB"}]
     changes = {"storage.filesystems[0].mount": f"{tmp_path}/vmstore", "vms": [vm]}
@@ -153,7 +150,7 @@ def test_no_edit_gives_a_stopped_vm_a_blank_disk_or_a_wrong_format(home):
     home.deploy()
     assert not home.deploy(**QCOW2)
     spec = home.spec(**QCOW2)
-    assert "disk0.qcow2 in the next" in vm_files.not_done(spec, spec.vms[0], runs=False)[0]
+    assert "disk0.qcow2 in the next" in system_definition.not_done(spec, spec.vms[0], runs=False)[0]
     with pytest.raises(Refused, match=r"without its data .*set file: disk0\.qcow2"):
         home.deploy(file="system.qcow2")
     home.old.rename(home.old.with_suffix(".qcow2"))

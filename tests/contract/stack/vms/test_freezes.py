@@ -16,10 +16,10 @@ import pytest
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.operations.vm_snapshot import system_node as snapshots
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms import system_freeze, system_stalls
-from kvmha.vms.system_freeze import Freeze, Freezer
+from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms import freezes, stalls
+from kvmha.stack.vms.freezes import Freeze, Freezer
 from tests.contract.stack.vms.install.test_install import cpio
 from tests.support.backup_site import run, site
 from tests.support.real import agent_guest
@@ -32,8 +32,8 @@ HOOK = {
 
 @pytest.fixture(autouse=True)
 def _private(tmp_path, monkeypatch):
-    monkeypatch.setattr(system_stalls, "FOLDER", tmp_path)
-    monkeypatch.setattr(system_freeze, "THAW_PAUSES", (0, 0))
+    monkeypatch.setattr(stalls, "FOLDER", tmp_path)
+    monkeypatch.setattr(freezes, "THAW_PAUSES", (0, 0))
 
 
 def test_an_error_counts_for_its_own_command():
@@ -57,7 +57,7 @@ def vm(tmp_path_factory):
         run("qemu-img", "create", made.files / "a.raw", "32M")
         made.virsh("create")
         running = Running(made.here, made.vm)
-        eventually(lambda: system_freeze.why_not(made.vm, running.xml()), timeout=600)
+        eventually(lambda: freezes.why_not(made.vm, running.xml()), timeout=600)
         shell(made, "umount /data; mkdir -p /data; mke2fs /dev/vda 1024")
         yield made
 

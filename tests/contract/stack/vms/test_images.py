@@ -13,8 +13,8 @@ import pytest
 
 from kvmha.core.errors import CommandFailed, KvmhaError, UnsafePath
 from kvmha.core.runner import Runner
-from kvmha.vms import system_images as images
-from kvmha.vms.format_image import Image
+from kvmha.stack.vms import images
+from kvmha.stack.vms.format_image import Image
 
 MIB = 1024**2
 OWNER = "ha-host1"

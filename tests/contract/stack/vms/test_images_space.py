@@ -14,8 +14,8 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.vms import system_images as images
-from kvmha.vms.install import system as install
+from kvmha.stack.vms import images
+from kvmha.stack.vms.install import install
 from tests.contract.stack.vms.libvirt.test_states import (
     lab_pillar,
     loaded_states,

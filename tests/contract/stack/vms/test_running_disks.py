@@ -11,26 +11,23 @@ from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system as host
-from kvmha.host import system_room
-from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.pacemaker.cib.merge import edit
-from kvmha.pillar import load
-from kvmha.resources import desired as pacemaker
-from kvmha.vms import system_leftovers as leftovers
-from kvmha.vms import system_move as moves
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.stack.host import host, room
+from kvmha.stack.pacemaker.cib.document import EMPTY
+from kvmha.stack.pacemaker.cib.merge import edit
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.vms import leftovers, moves, running_disks
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import system_definition
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import Libvirt
 from lab import guest
 from tests.conftest import slow
 from tests.contract.lab.test_guest_boots import count_reaches
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.libvirtd import QEMU_CONF, private
 
-MINION = vm_files.Minion("ha-host1", str, str, print, lambda _: print)
+MINION = system_definition.Minion("ha-host1", str, str, print, lambda _: print)
 
 
 class Site:
@@ -66,7 +63,9 @@ def site(example, changed, tmp_path_factory):
         site.old.parent.mkdir(parents=True)
         (folder / "fast").mkdir()
         site.old.write_bytes(guest.boot_sector().ljust(1024**2, b"\0"))
-        site.xml.write_text(build.desired_xml(site.spec(), site.spec().vms[0], build.Observed()))
+        site.xml.write_text(
+            domain_desired.desired_xml(site.spec(), site.spec().vms[0], domain_desired.Observed())
+        )
         site.xml.chmod(0o600)
         site.blocks.run("create", str(site.xml))
         eventually(count_reaches(site.old, 1), timeout=120)
@@ -74,28 +73,31 @@ def site(example, changed, tmp_path_factory):
 
 
 def test_no_disk_grows_or_is_added_in_the_reserve(site, changed, monkeypatch):
-    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (0, 1024**2))
+    monkeypatch.setattr(room, "_free_and_reserve", lambda _: (0, 1024**2))
     assert not running_disks.plan(site.blocks, site.spec())
-    with pytest.raises(system_room.NoRoom, match="growing hda of web1 needs a reserve"):
+    with pytest.raises(room.NoRoom, match="growing hda of web1 needs a reserve"):
         running_disks.plan(site.blocks, site.spec(size="3MiB"))
     spec = load(changed(site.pillar, {"vms[0].disks[1]": {"file": "new.raw", "size": "1MiB"}}))
-    with pytest.raises(system_room.NoRoom, match="a new disk of web1 needs a reserve"):
-        vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+    with pytest.raises(room.NoRoom, match="a new disk of web1 needs a reserve"):
+        system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False)
 
 
 def test_a_disk_grows_and_never_shrinks(site):
     for size in ("3MiB", "1MiB"):
         site.apply(size=size)
         assert site.blocks.listed()["web1"][0].capacity == site.old.stat().st_size == 3 * 1024**2
-    assert "disks cannot shrink" in vm_files.not_done(site.spec(), site.spec().vms[0], runs=True)[0]
+    assert (
+        "disks cannot shrink"
+        in system_definition.not_done(site.spec(), site.spec().vms[0], runs=True)[0]
+    )
 
 
 def test_no_empty_disk_is_made_in_the_new_place(site, changed):
     spec = site.spec(filesystem="fast")
-    assert not vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+    assert not system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False)
     spec = load(changed(site.pillar, {"vms[0].filesystem": "fast"}))
     with pytest.raises(Refused, match="set filesystem: vmstore"):
-        vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+        system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False)
 
 
 def test_a_file_in_the_new_place_is_not_overwritten(site):
@@ -156,7 +158,7 @@ def test_a_killed_move_is_continued_and_the_xml_always_names_current_data(site, 
 def test_a_vm_is_tied_to_a_filesystem_until_a_killed_move_has_left_it(site, tmp_path):
     cib = tmp_path / "cib.xml"
     site.apply(filesystem="fast")
-    cib.write_text(edit(EMPTY, pacemaker.build(site.spec(filesystem="fast"), "external/sbd"))[0])
+    cib.write_text(edit(EMPTY, desired.build(site.spec(filesystem="fast"), "external/sbd"))[0])
     kill_after(site, "resume", cluster=Reading(cib))
     assert "disk-fast" in cib.read_text()
     site.apply(cluster=Reading(cib))

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.vms import desired_monitor, system_stalls
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.snapshots.system_guest import Guest
+from kvmha.stack.vms import desired_monitor, stalls
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.snapshots.guest import Guest
 from tests.contract.stack.vms.install.test_install import cpio
 from tests.support.backup_site import run, site
 from tests.support.real import agent_guest
@@ -53,8 +53,8 @@ def host(tmp_path_factory):
 
 @pytest.fixture
 def vm(host, monkeypatch):
-    monkeypatch.setattr(system_stalls, "FOLDER", host.folder / "stalled")
-    shutil.rmtree(system_stalls.FOLDER, ignore_errors=True)
+    monkeypatch.setattr(stalls, "FOLDER", host.folder / "stalled")
+    shutil.rmtree(stalls.FOLDER, ignore_errors=True)
     return host
 
 
@@ -89,7 +89,7 @@ def test_a_slow_freeze_is_no_hang(vm, job):
 def test_the_pause_of_a_merge_is_no_hang(vm):
     guest, chain = snapshot(vm, "merged", quiesce=False)
     guest.commit("vda", chain, 0, lambda _: None)
-    shutil.rmtree(system_stalls.FOLDER, ignore_errors=True)
+    shutil.rmtree(stalls.FOLDER, ignore_errors=True)
     guest.pivot("vda")
     status = check(vm)[0]
     guest.resume(guest.root())
@@ -101,7 +101,7 @@ def test_the_pause_of_a_disk_move_is_no_hang_but_another_pause_is(vm):
     blocks.mirror("slow", "vda", str(vm.files / "moved.qcow2"), print)
     blocks.pivot("slow", "vda")
     ours = check(vm)[0]
-    shutil.rmtree(system_stalls.FOLDER, ignore_errors=True)
+    shutil.rmtree(stalls.FOLDER, ignore_errors=True)
     other = check(vm)
     blocks.resume("slow")
     assert (ours, other) == (0, HUNG)

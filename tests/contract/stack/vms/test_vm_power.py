@@ -7,25 +7,23 @@ import time
 import pytest
 from lxml.builder import E
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.jobs import system_vm_power as power
-from kvmha.operations.vm_move import system_node as move
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_cib
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pillar import load, load_part
-from kvmha.resources import retries
-from kvmha.resources import system as resources
-from kvmha.resources.desired import of_words
-from kvmha.resources.transition import steering
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.vms.domain import format as domain
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots.format_catalogue import REVERT, Begun, Catalogue
-from kvmha.vms.system_lock import vm_lock
-from kvmha.vms.tasks.record import BACKUP
+from kvmha.operations.vm.move import on_node as move
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import live_cib, pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import retries
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.desired import of_words
+from kvmha.stack.resources.transition import simulation, steering
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.lock import vm_lock
+from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.snapshots.format_catalogue import REVERT, Begun, Catalogue
+from kvmha.stack.vms.tasks.record import BACKUP
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.contract.stack.vms.tasks.test_tasks import working
 from tests.support.real.cluster_of_one import Inside, started
@@ -52,10 +50,10 @@ def scheduled(example, changed, tmp_path):
 def test_dependent_vms_stop_only_when_they_are_named(scheduled):
     here = scheduled({"placement.together": [{"vms": ["db1", "ap1"], "strict": True}]})
     with pytest.raises(Refused, match="cannot run without db1") as refusal:
-        power.plan_stop(here, ("db1",))
+        vm_power.plan_stop(here, ("db1",))
     named = tuple(str(refusal.value).split("kvmha.stop_vm ")[1].split()[0].split(","))
     assert len(named) > 1
-    assert power.plan_stop(here, named).interrupted == named
+    assert vm_power.plan_stop(here, named).interrupted == named
 
 
 def test_a_move_is_refused_to_an_avoided_node_and_during_a_restore(scheduled, tmp_path):
@@ -83,16 +81,16 @@ def test_a_stop_keeps_the_targets_of_a_job_that_runs_beside_it(scheduled, tmp_pa
     def standin_send(_runner, _old, new):
         return path.write_text(simulation.played(here.runner, new))
 
-    monkeypatch.setattr(system_cib, "send", standin_send)
+    monkeypatch.setattr(live_cib, "send", standin_send)
     with working(tmp_path / "ap1", BACKUP) as backup:
-        assert "a backup on a, which is cancelled" in power.plan_stop(here, ("ap1",)).text()
-        assert power.stop(here, ("ap1",)).placement["vm-ap1"][1] == ()
+        assert "a backup on a, which is cancelled" in vm_power.plan_stop(here, ("ap1",)).text()
+        assert vm_power.stop(here, ("ap1",)).placement["vm-ap1"][1] == ()
         assert "cancelled for a stop" in str(backup.exception(60))
     assert steering.leftovers(cib.parse(path.read_text()), "vm-db1")
     (tmp_path / "ap1").mkdir()
     with working(tmp_path / "ap1", BACKUP) as backup:
-        assert "which is cancelled" in (todo := power.plan_start(here, ("ap1",))).text()
-        assert power.start(here, ("ap1",), todo).placement["vm-ap1"][1]
+        assert "which is cancelled" in (todo := vm_power.plan_start(here, ("ap1",))).text()
+        assert vm_power.start(here, ("ap1",), todo).placement["vm-ap1"][1]
         assert "cancelled for a start" in str(backup.exception(60))
     assert steering.leftovers(cib.parse(path.read_text()), "vm-db1")
 
@@ -100,17 +98,17 @@ def test_a_stop_keeps_the_targets_of_a_job_that_runs_beside_it(scheduled, tmp_pa
 def test_a_half_restored_or_half_reverted_vm_is_not_started(scheduled, tmp_path):
     here = scheduled({})
     root = cib.parse((tmp_path / "cib.xml").read_text())
-    meta = power.primitive(root, "ap1").find("meta_attributes")
+    meta = vm_power.primitive(root, "ap1").find("meta_attributes")
     meta.append(E.nvpair(id="off", name="target-role", value="Stopped"))
     (tmp_path / "cib.xml").write_text(xml_text.text_of(root))
     (tmp_path / "ap1").mkdir()
-    assert power.plan_start(here, ("ap1",))
+    assert vm_power.plan_start(here, ("ap1",))
     catalogues.write(here.cluster, here.vm("ap1"), Catalogue(begun=Begun(REVERT, "one", 2)))
     with pytest.raises(Refused, match="revert_vm ap1 one confirm=ap1"):
-        power.plan_start(here, ("ap1",))
+        vm_power.plan_start(here, ("ap1",))
     (tmp_path / "ap1/ap1.xml").write_text(domain.unfinished("ap1", "restore_vm ap1"))
     with pytest.raises(KvmhaError, match="restore of this VM has not finished"):
-        power.plan_start(here, ("ap1",))
+        vm_power.plan_start(here, ("ap1",))
 
 
 def test_a_stop_a_failed_start_and_a_start_with_a_real_pacemaker(example):
@@ -121,13 +119,13 @@ def test_a_stop_a_failed_start_and_a_start_with_a_real_pacemaker(example):
         here = NodeContext(Inside(pid), load(example("lab")), "ha-host1")
         here.runner.run(["mkdir", "/run/vm"])
         resources.apply(here.runner, of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
-        power.start(here, WEB1)
-        power.stop(here, WEB1)
-        assert not power.plan_stop(here, WEB1)
+        vm_power.start(here, WEB1)
+        vm_power.stop(here, WEB1)
+        assert not vm_power.plan_stop(here, WEB1)
         here.runner.run(["rmdir", "/run/vm"])
         with pytest.raises(KvmhaError, match="web1 has not started"):
-            power.start(here, WEB1)
+            vm_power.start(here, WEB1)
         here.runner.run(["mkdir", "/run/vm"])
-        assert "clear its failures, and start on ha-host1" in power.plan_start(here, WEB1).text()
-        assert power.start(here, WEB1).notes == ("web1 runs on ha-host1",)
-        assert not power.plan_start(here, WEB1)
+        assert "clear its failures, and start on ha-host1" in vm_power.plan_start(here, WEB1).text()
+        assert vm_power.start(here, WEB1).notes == ("web1 runs on ha-host1",)
+        assert not vm_power.plan_start(here, WEB1)

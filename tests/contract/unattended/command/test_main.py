@@ -10,14 +10,14 @@ from functools import partial
 
 import pytest
 
-from kvmha.command import system_cluster, system_vms
-from kvmha.command import system_poweroff as command
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_poweroff as poweroff
-from kvmha.pillar import load_part
-from kvmha.vms.system_lock import vm_lock
-from kvmha.vms.tasks import system as tasks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load_part
+from kvmha.stack.vms.lock import vm_lock
+from kvmha.stack.vms.tasks import tasks
+from kvmha.unattended import poweroff_request
+from kvmha.unattended.command import cluster, vms
+from kvmha.unattended.command import poweroff as command
 from tests.support.real import cluster_of_one
 from tests.support.real.cluster_of_three import HOSTS, PATIENCE, cib_with, until
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
@@ -32,9 +32,9 @@ _STOP_PACEMAKER = "pacemakerd --shutdown; while cibadmin --query > /dev/null; do
 @pytest.mark.slow
 def test_list_start_and_stop(site, spec):
     def rows():
-        return [line.split() for line in system_vms.listing(site.runner, "ha-host3")[1:]]
+        return [line.split() for line in vms.listing(site.runner, "ha-host3")[1:]]
 
-    start = partial(system_vms.start, site.runner, "ha-host3", tell=print)
+    start = partial(vms.start, site.runner, "ha-host3", tell=print)
     assert rows() == [["ap1", "stopped", "-"], ["db1", "started", "ha-host1"]]
     with pytest.raises(Refused, match="ap1"):
         start("ap2")
@@ -43,7 +43,7 @@ def test_list_start_and_stop(site, spec):
         start("ap1")
     print(*start("ap1"))
     assert rows()[0] == ["ap1", "started", "ha-host1"]
-    stop = partial(system_vms.stop, site.runner, "ha-host3", tell=print, test=False)
+    stop = partial(vms.stop, site.runner, "ha-host3", tell=print, test=False)
     assert "shut down on ha-host1" in stop("ap1", test=True)[0] and site.ap1.hosts()
     stop("ap1")
     assert not site.ap1.hosts() and stop("ap1") == ["ap1 is stopped already"]
@@ -77,12 +77,12 @@ def test_all_hosts_power_off_in_order_during_a_migration(site, tmp_path, monkeyp
             command.begin(host, root, name, PATIENCE)
         while not host.count("systemd-run"):
             time.sleep(1)
-            poweroff.follow(host, root, name, pacemaker.status(host))
+            poweroff_request.follow(host, root, name, pacemaker.status(host))
 
         def guests():
             return [(vm.name, 4711) for vm in (site.db1, site.ap1) if name in vm.hosts()]
 
-        command.Shutdown(host, root, name, poweroff.accepted(root), guests).run()
+        command.Shutdown(host, root, name, poweroff_request.accepted(root), guests).run()
 
     try:
         for future in [site.background(live, name) for name in HOSTS]:
@@ -118,9 +118,9 @@ def test_one_of_two_continues_a_stopped_cluster(can_fence):
     first = _STANDIN_FENCER + ("touch /run/peer-can-be-fenced" if can_fence else "")
     with cluster_of_one.started(conf, text, first) as pid:
         host = StandinHost(cluster_of_one.Inside(pid))
-        go_on = partial(system_cluster.continue_without, host, "ha-host1", tell=print, is_off=False)
+        go_on = partial(cluster.continue_without, host, "ha-host1", tell=print, is_off=False)
         until(lambda: "ha-host2" in pacemaker.status(host)["nodes"], "the peer is unknown")
-        assert "kvmha continue-without ha-host2" in system_vms.listing(host, "ha-host1")[-1]
+        assert "kvmha continue-without ha-host2" in vms.listing(host, "ha-host1")[-1]
         for wrong in ("ha-host1", "ha-host9"):
             with pytest.raises(Refused):
                 go_on([wrong])
@@ -130,6 +130,6 @@ def test_one_of_two_continues_a_stopped_cluster(can_fence):
         go_on(["ha-host2"], is_off=not can_fence)
         host.inside.run(["test", "!", "-e", "/run/peer-can-be-fenced"])
         assert not pacemaker.status(host)["nodes"]["ha-host2"]["unclean"]
-        assert "kvmha start --yes" in system_vms.listing(host, "ha-host1")[-1]
-        system_cluster.start(host, "ha-host1", print)
-        assert host.count("systemctl unmask") and len(system_vms.listing(host, "ha-host1")) == 1
+        assert "kvmha start --yes" in vms.listing(host, "ha-host1")[-1]
+        cluster.start(host, "ha-host1", print)
+        assert host.count("systemctl unmask") and len(vms.listing(host, "ha-host1")) == 1

@@ -14,18 +14,17 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.agents.state import NO_STARTS, SICK
 from kvmha.core import files
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
-from kvmha.host.system_processes import link, processes
-from kvmha.host_health import system_daemons as daemons
-from kvmha.host_health import system_disks as disks
-from kvmha.host_health.system import present_faults
-from kvmha.notifications.system_care import Care
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.stack.agents.state import NO_STARTS, SICK
+from kvmha.stack.host.processes import link, processes
+from kvmha.stack.host_health import daemons, disks
+from kvmha.stack.host_health.examination import present_faults
+from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING
+from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.unattended.watcher.care import Care
 from tests.conftest import slow
 from tests.contract.stack.vms.leases.test_virtlockd import domain
 from tests.support.real.libvirtd import QEMU_CONF, private

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.agents.state import STORAGE_REPORT
 from kvmha.core import files
 from kvmha.core.wait import eventually
-from kvmha.notifications.system_watcher import Observer
-from kvmha.pacemaker.system import LOG
+from kvmha.stack.agents.state import STORAGE_REPORT
+from kvmha.stack.pacemaker.pacemaker import LOG
+from kvmha.unattended.watcher.watcher import Observer
 from tests.support.real.cluster_of_one import Inside, started
 
 

@@ -1,4 +1,4 @@
 changed: {"vms[0].pinned_to": ha-host2, "vms[0].prefer": []}
 steps:
-  - pillar: {corosync.system.priority: max}
+  - pillar: {stack.corosync.corosync.priority: max}
   - run: deploy allow=cluster_stop

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.salt_adapter.arguments import by_name
+from kvmha.jobs.salt_adapter.arguments import by_name
 from tests.support.check_all import check_all
 
 

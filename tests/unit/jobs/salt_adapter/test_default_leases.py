@@ -7,13 +7,13 @@ import importlib.util
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.corosync import system_authkey
-from kvmha.jobs import system_preflight as preflight
-from kvmha.operations.cluster_key import system_master as authkey
-from kvmha.pillar import load, load_own
-from kvmha.resources import desired as cib
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.cluster.key import on_master as key
+from kvmha.operations.deployment import system_survey
+from kvmha.stack.corosync import authkey as corosync_authkey
+from kvmha.stack.pillar import load, load_own
+from kvmha.stack.resources import desired
 from tests.conftest import ROOT
 from tests.support.planning_nodes import PlanningNodes
 
@@ -50,8 +50,8 @@ def deploy(nodes, make_master, monkeypatch):
     def run(document):
         master = make_master(nodes, {"kvmha": document})
         digest, cluster = master.cluster(None)
-        preflight.observe(master, cluster, digest)
-        authkey.apply(master)
+        system_survey.observe(master, cluster, digest)
+        key.apply(master)
         external.__opts__ = master.opts
         pillar = {"kvmha": document} | external.ext_pillar("ha-host3", {"kvmha": document})
         lockspace = load_own(pillar).lockspace
@@ -85,7 +85,7 @@ def test_a_cluster_built_without_leases_stays_without(first, deploy, nodes, exam
 
 @pytest.mark.parametrize("file", ["locking", "members.json", "authkey"])
 def test_an_interrupted_first_deployment_continues_with_leases(file, deploy, example, monkeypatch):
-    keep = system_authkey.keep
+    keep = corosync_authkey.keep
 
     def killed(path, *args, **kwargs):
         if path.name == file:
@@ -93,7 +93,7 @@ def test_an_interrupted_first_deployment_continues_with_leases(file, deploy, exa
         keep(path, *args, **kwargs)
 
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
-        patch.setattr(system_authkey, "keep", killed)
+        patch.setattr(corosync_authkey, "keep", killed)
         deploy(example("lab"))
     assert deploy(example("lab")) == "vmstore"
 
@@ -120,4 +120,4 @@ def test_a_cluster_with_leases_refuses_a_lockspace_that_cannot_hold_them(example
 @pytest.mark.parametrize(("locking", "is_removed"), [("auto", False), ("none", True)])
 def test_without_a_record_the_constraints_stay(locking, is_removed, example, changed):
     spec = load(changed(example("lab"), {"libvirt.locking": locking}))
-    assert ("order-lockspace-vm-web1" in cib.build(spec, "fence_sbd").families) is is_removed
+    assert ("order-lockspace-vm-web1" in desired.build(spec, "fence_sbd").families) is is_removed

@@ -13,8 +13,8 @@ from salt.utils.functools import call_function
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.pillar import load
-from kvmha.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.stack.pillar import load
 
 __opts__: dict = {}
 __pillar__: dict = {}

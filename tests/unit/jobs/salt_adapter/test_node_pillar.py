@@ -7,7 +7,7 @@ import json
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.salt_adapter.system_salt_pillar import document_of_node
+from kvmha.jobs.salt_adapter.node_pillar import document_of_node
 
 PILLARS = {"a1": {"kvmha": {"cluster": "alpha"}}, "a2": {}, "b1": {"kvmha": {"cluster": "beta"}}}
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.deployment import report
-from kvmha.salt_adapter.node_states import joined
+from kvmha.jobs.salt_adapter.node_states import joined
+from kvmha.operations.deployment import report
 
 KEPT = {"a": {"result": True, "changes": {}, "comment": "", "__id__": "a"}}
 CHANGED = {"a": KEPT["a"] | {"changes": {"x": "y"}}}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.salt_adapter.waiting import UNSIGNED, WORKING, collect
+from kvmha.jobs.salt_adapter.waiting import UNSIGNED, WORKING, collect
 
 NEVER = 10_000
 

@@ -7,9 +7,9 @@ import dataclasses
 
 import pytest
 
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import NvSet, Pair
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import NvSet, Pair
+from kvmha.model.storage import Filesystem
 
 
 def location(**more):

@@ -8,10 +8,10 @@ import math
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load
-from kvmha.schema.fields import classes_of, fields_of
-from kvmha.schema.kinds import UNQUOTED, Unreadable, read, usual_time
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.fields import classes_of, fields_of
+from kvmha.model.schema.kinds import UNQUOTED, Unreadable, read, usual_time
+from kvmha.stack.pillar import load
 from tests.support.check_all import check_all
 
 TEXTS = ("text", "name", "word", "path", "device", "address")

@@ -6,13 +6,13 @@ import pytest
 
 from kvmha.core.errors import texts
 from kvmha.core.serialize import from_dict, to_dict
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import capacity
 from kvmha.observing.problems.checks import status
-from kvmha.pacemaker.cib.room import Room
-from kvmha.pillar import load
-from kvmha.vms.schema import Vm
+from kvmha.stack.pacemaker.cib.room import Room
+from kvmha.stack.pillar import load
 from tests.pieces import pillars
 
 GIB = 1 << 30

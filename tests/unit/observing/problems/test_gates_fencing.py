@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import texts
-from kvmha.deployment import preflight
 from kvmha.observing.problems.checks import status
-from kvmha.pillar import load
+from kvmha.operations.deployment import preflight
+from kvmha.stack.pillar import load
 from tests.support.observed import snapshot_from
 from tests.support.seen import NAMES, STORE, hosts, lines
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.observing.facts import system_cib
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates, guests
 from kvmha.observing.problems.checks import status
-from kvmha.pillar import load
+from kvmha.observing.readers import cib
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
 from tests.support.observed import look_at, snapshot_from
 
 MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
@@ -47,7 +47,7 @@ def test_a_guest_answers_only_while_its_monitor_passes(example, changed, healthy
 
 
 def test_a_monitor_counts_once_it_is_deployed(example, changed, monkeypatch):
-    monkeypatch.setattr(system_cib, "query", lambda _: None)
+    monkeypatch.setattr(cib, "query", lambda _: None)
     spec = load(changed(example("lab"), MONITOR))
     monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/web1.xml"/>')
     assert list(look_at(Runner(), spec, [Aspect.CONFIGURATION]).configuration.monitored) == []
@@ -61,7 +61,7 @@ def test_a_suspended_monitor_does_not_count(example, changed, monkeypatch, end, 
     <node_state join="member" in_ccm="true" crmd="online"><transient_attributes>
     <instance_attributes><nvpair name="kvmha-unchecked-vm-web1" value="{end}"/>
     </instance_attributes></transient_attributes></node_state></status></cib>"""
-    monkeypatch.setattr(system_cib, "query", lambda _: live)
+    monkeypatch.setattr(cib, "query", lambda _: live)
     monkeypatch.setattr(host, "cib", lambda: '<nvpair value="/srv/vmstore/web1/monitor"/>')
     seen = look_at(Runner(), load(changed(example("lab"), MONITOR)), [Aspect.CONFIGURATION])
     assert list(seen.configuration.monitored) == monitored

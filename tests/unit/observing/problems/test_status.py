@@ -19,7 +19,7 @@ from kvmha.observing.facts import fencing_history
 from kvmha.observing.problems.checks import status
 from kvmha.observing.problems.status import Status
 from kvmha.observing.views.text import WIDTH, text
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.support.observed import snapshot_from
 

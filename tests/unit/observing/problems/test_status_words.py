@@ -7,11 +7,11 @@ import json
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store
+from kvmha.jobs.seal import Keys
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import status
-from kvmha.observing.views import system_deleted
+from kvmha.operations.cluster.config_backup.store import Store
+from kvmha.operations.cluster.status import deleted
 from tests.support.observed import snapshot_from
 from tests.unit.observing.problems.test_status import SPEC, read
 
@@ -44,11 +44,11 @@ def keys():
 )
 def test_a_vm_that_a_backup_has_was_deleted(backups, is_deleted, keys, tmp_path, monkeypatch):
     store = Store(tmp_path / "kvmha/alpha/backups", keys)
-    monkeypatch.setattr(system_deleted, "store_of", lambda _master: store)
+    monkeypatch.setattr(deleted, "store_of", lambda _master: store)
     for vms, cib in backups:
         store.add({"pillar": json.dumps({"vms": vms}), "cib": cib}, "on request", None)
     seen = snapshot("pillar_and_cluster_have_other_members")
-    result = status(SPEC, seen, deleted=system_deleted.deleted_vms(None, SPEC, seen))
+    result = status(SPEC, seen, deleted=deleted.deleted_vms(None, SPEC, seen))
     text = result.problems[result.problem_codes.index("NOT_DEPLOYED")]
     assert text.startswith("ap2 was deleted" if is_deleted else "ap2 is not in the cluster yet")
     if is_deleted:

@@ -4,12 +4,12 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.fencing.desired_watchdog import reset
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.maintenance import system_services
-from kvmha.operations.node_removal import system_node as removal
-from kvmha.operations.rolling_restart import system_node as rolling_restart
+from kvmha.operations.host.removal import on_node as removal
+from kvmha.operations.host.rolling_restart import on_node as rolling_restart
+from kvmha.stack.fencing.desired_watchdog import reset
+from kvmha.stack.pacemaker import cluster_services
 from tests.support.observed import observed
 
 
@@ -23,14 +23,14 @@ def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_non
 @pytest.mark.parametrize(
     "stop",
     [
-        lambda runner: system_services.hold(runner, "ha-host1"),
+        lambda runner: cluster_services.hold(runner, "ha-host1"),
         lambda runner: rolling_restart.apply(runner, None, Plan(base="ha-host1"), None),
         lambda runner: removal.leave(runner, "ha-host1"),
     ],
     ids=["hold", "rolling restart", "removal"],
 )
 def test_the_node_itself_refuses_before_it_runs_any_program(monkeypatch, stop):
-    monkeypatch.setattr(system_services, "nowayout", lambda: "iTCO_wdt")
+    monkeypatch.setattr(cluster_services, "nowayout", lambda: "iTCO_wdt")
     with pytest.raises(Refused, match=r"ha-host1 would be reset .* \(iTCO_wdt\)"):
         stop(runner=None)
 

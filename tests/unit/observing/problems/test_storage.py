@@ -6,7 +6,7 @@ import pytest
 
 from kvmha.observing.problems import storage as problems_storage
 from kvmha.observing.problems.status import combined
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 from tests.support.observed import snapshot_from
 
 BOTH = ["ha-host1", "ha-host2"]

@@ -8,7 +8,7 @@ from kvmha.observing.problems import gates
 from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.grouping import grouped
 from kvmha.observing.problems.status import combined
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING
+from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING
 from tests.support.observed import flat_crm, snapshot_from
 from tests.support.seen import NAMES, problems
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from kvmha.core import serialize
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import vms as problems_vms
-from kvmha.operations.vm_snapshot.system_master import text
-from kvmha.vms.snapshots import listing
-from kvmha.vms.snapshots.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage
+from kvmha.operations.vm.snapshot.on_master import text
+from kvmha.stack.vms.snapshots import listing
+from kvmha.stack.vms.snapshots.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage
 from tests.support.observed import observed
 
 DAY, MIB = 86_400, 1024**2

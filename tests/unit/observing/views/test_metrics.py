@@ -8,14 +8,14 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from kvmha.core.unknown import Unknown
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
-from kvmha.monitoring import desired as monitoring
-from kvmha.monitoring.system_timer import plan
 from kvmha.observing.views import format_prometheus as prometheus
 from kvmha.observing.views import metrics
 from kvmha.observing.views.format_prometheus import Metric, Sample
-from kvmha.pillar import load
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.monitoring import desired as monitoring
+from kvmha.stack.monitoring.metrics_timer import plan
+from kvmha.stack.pillar import load
 
 PROM = "/var/lib/prometheus/node-exporter/kvmha.prom"
 
@@ -173,7 +173,7 @@ def test_the_unit_starts_the_launcher(node):
     made = monitoring.files(node({"metrics": True, "interval": "90s"}))
     assert list(made) == [monitoring.CONFIG, monitoring.SERVICE, monitoring.TIMER]
     assert "OnUnitActiveSec=90s\n" in made[monitoring.TIMER]
-    assert "/launch kvmha.monitoring.system\n" in made[monitoring.SERVICE]
+    assert "/launch kvmha.unattended.metrics\n" in made[monitoring.SERVICE]
     config = json.loads(made[monitoring.CONFIG])
     assert config["path"] == PROM and config["node"] == "ha-host1"
     assert load(config["spec"]).cluster.name == "alpha"

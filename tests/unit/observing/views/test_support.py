@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvmha.observing.views import support
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 
 MASTER = {"kvmha": "0.1.0", "Salt": "3008.3"}
 

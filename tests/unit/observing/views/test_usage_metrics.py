@@ -7,15 +7,15 @@ from dataclasses import replace
 import lxml.html
 from prometheus_client.parser import text_string_to_metric_families
 
-from kvmha.monitoring.system import render
 from kvmha.observing.facts.aspects import Aspect, Hypervisor
 from kvmha.observing.facts.figures import Figures
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.views.metrics import Observed
 from kvmha.observing.views.page.html import of_cluster
-from kvmha.operations.vm_list import system_master as vm_list
-from kvmha.operations.vm_list.system_node import Details
-from kvmha.vms.usage.readings import Counters, Reading, Readings, VmUsage
+from kvmha.operations.vm.listing import on_master as listing
+from kvmha.operations.vm.listing.on_node import Details
+from kvmha.stack.vms.usage.readings import Counters, Reading, Readings, VmUsage
+from kvmha.unattended.metrics import render
 from tests.unit.observing.views.page.test_overview import SPEC, crowded
 
 VM = SPEC.vms[0]
@@ -33,9 +33,9 @@ def test_close_readings_keep_the_base_and_a_fallen_total_has_no_rate():
 
 def test_list():
     facts = {Aspect.HYPERVISOR: Hypervisor({VM.name: "running"}, usage=USAGE)}
-    row = vm_list._row(Snapshot(0, (ObservedNode.of("ha-host1", facts),)), VM, Details())
+    row = listing._row(Snapshot(0, (ObservedNode.of("ha-host1", facts),)), VM, Details())
     row |= {"tags": ["prod"], "description": "word " * 30, "unknown": []}
-    text = vm_list.text({"time": 0, "vms": {VM.name: row}})
+    text = listing.text({"time": 0, "vms": {VM.name: row}})
     assert " ".join([VM.name, *CELLS]) in " ".join(text.split())
     assert max(map(len, text.splitlines())) < 80
 

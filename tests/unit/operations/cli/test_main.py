@@ -9,12 +9,12 @@ import shlex
 import pytest
 from salt.utils.args import parse_input
 
-from kvmha.cli import overview, system_salt
-from kvmha.cli.runner_verbs import names_in
-from kvmha.cli.system_main import main
-from kvmha.cli.system_verbs import all_verbs, read_verb
-from kvmha.command.system_entry import master_command
-from kvmha.command.verbs import HOST_VERBS
+from kvmha.operations.cli import overview, salt_run
+from kvmha.operations.cli.dispatch import all_verbs, read_verb
+from kvmha.operations.cli.main import main
+from kvmha.operations.cli.runner_verbs import names_in
+from kvmha.unattended.command.entry import master_command
+from kvmha.unattended.command.verbs import HOST_VERBS
 from scripts.salt_functions import modules
 
 VERBS = all_verbs()
@@ -30,8 +30,8 @@ def calls(monkeypatch):
         no_parse = texts.removeprefix("--no-parse=").split(",")
         made.append((function, *parse_input(rest, condition=False, no_parse=no_parse)))
 
-    monkeypatch.setattr(system_salt, "run", run)
-    monkeypatch.setattr(system_salt, "run_on_hosts", lambda verb, _: made.append((verb,)))
+    monkeypatch.setattr(salt_run, "run", run)
+    monkeypatch.setattr(salt_run, "run_on_hosts", lambda verb, _: made.append((verb,)))
     return made
 
 

@@ -12,13 +12,13 @@ import yaml
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.deployment import cluster_plan, preview
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.deployment.stages import steps
-from kvmha.deployment.steps import Step
-from kvmha.deployment.survey import StepPlan
 from kvmha.observing.facts.leader import seen_by
-from kvmha.pillar import load
+from kvmha.operations.deployment import cluster_plan, preview
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.operations.deployment.survey import StepPlan
+from kvmha.stack.pillar import load
+from kvmha.stack.stages.stages import steps
+from kvmha.stack.stages.steps import Step
 from tests.support.observed import observed
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]

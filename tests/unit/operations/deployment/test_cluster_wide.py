@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.corosync import format_cmap, format_conf
-from kvmha.deployment import cluster_wide, restarts
+from kvmha.operations.deployment import cluster_wide
+from kvmha.stack.corosync import format_cmap, format_conf
+from kvmha.stack.host import desired_restarts
 
 RUNNING = format_cmap.parse("totem.crypto_hash (str) = sha1\n")
 
@@ -17,10 +18,10 @@ def conf(name: str):
 
 def test_a_key_that_the_map_lacks_needs_no_stop():
     assert not cluster_wide.to_come(conf("sha1"), RUNNING, conf("sha1"))
-    assert not list(restarts.of_corosync(RUNNING, conf("sha1")))
+    assert not list(desired_restarts.of_corosync(RUNNING, conf("sha1")))
 
 
 def test_an_edit_of_the_file_needs_none_and_one_of_the_pillar_does():
     assert not cluster_wide.to_come(conf("md5"), RUNNING, conf("sha1"))
     (change,) = cluster_wide.to_come(conf("sha1"), RUNNING, conf("sha256"))
-    assert restarts.takes_all(change)
+    assert desired_restarts.takes_all(change)

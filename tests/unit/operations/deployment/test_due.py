@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from kvmha.core.plan import Change, Plan
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.deployment.due import due
-from kvmha.deployment.stages import rows
-from kvmha.deployment.steps import MasterStep
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pillar import load
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.operations.deployment.due import due
+from kvmha.stack.pillar import load
+from kvmha.stack.stages.stages import rows
+from kvmha.stack.stages.steps import MasterStep
 from tests.support.observed import observed
 
 

@@ -7,10 +7,10 @@ import inspect
 import pytest
 
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.deployment import sls
-from kvmha.deployment.stages import steps
-from kvmha.pillar import load
-from kvmha.pillar.document import PLANNED
+from kvmha.operations.deployment import sls
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.document import PLANNED
+from kvmha.stack.stages.stages import steps
 from tests.unit.jobs.salt_adapter.test_states import deployed, nodes, states  # noqa: F401 - fixtures
 
 ALL = ["ha-host1", "ha-host2", "ha-host3"]

@@ -12,9 +12,9 @@ from kvmha.core.converge import converge
 from kvmha.core.errors import CommandFailed, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.deployment.failover import measure
-from kvmha.deployment.report import of_run, text
-from kvmha.observing.facts.failover_result import (
+from kvmha.operations.deployment.failover import measure
+from kvmha.operations.deployment.report import of_run, text
+from kvmha.stack.fencing.failover_result import (
     FailoverResult,
     doubts,
     fingerprint,
@@ -22,7 +22,7 @@ from kvmha.observing.facts.failover_result import (
     parts,
     without_defaults,
 )
-from kvmha.pillar import load
+from kvmha.stack.pillar import load
 
 
 def test_parts_are_timed_while_fencing_is_under_way():

@@ -9,9 +9,9 @@ import yaml
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Change, Plan
-from kvmha.deployment import cluster_plan, failover_time, preview
-from kvmha.deployment.cluster_plan import CLUSTER, Part
-from kvmha.pillar import load
+from kvmha.operations.deployment import cluster_plan, failover_time, preview
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 
 

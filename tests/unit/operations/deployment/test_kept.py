@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from kvmha.deployment import kept, report
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load
-from kvmha.resources import desired as build
+from kvmha.operations.deployment import kept, report
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
 
 FOREIGN = """\
 <group id="web">
@@ -22,9 +22,9 @@ DELETE = (
 
 def beside(before, after):
     """Return what is kept of the pillar ``before``, and of others, when ``after`` is wanted."""
-    text, _, _ = cib_merge.edit(cib.EMPTY, build.build(load(before), "external/sbd"))
+    text, _, _ = cib_merge.edit(cib.EMPTY, desired.build(load(before), "external/sbd"))
     text = text.replace("</resources>", FOREIGN).replace("</constraints>", HOME)
-    return cib_merge.merge(text, build.build(load(after), "external/sbd")).kept
+    return cib_merge.merge(text, desired.build(load(after), "external/sbd")).kept
 
 
 def test_a_line_for_each_kind_names_them_and_what_to_do(example, changed):

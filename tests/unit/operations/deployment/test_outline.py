@@ -12,12 +12,12 @@ import pytest
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.corosync import desired as corosync
-from kvmha.corosync.diff import diff
-from kvmha.deployment import cluster_plan, outline, preview, report
-from kvmha.deployment.cluster_plan import CLUSTER, Line, Part
-from kvmha.pillar import load
-from kvmha.salt_adapter import node_states
+from kvmha.jobs.salt_adapter import node_states
+from kvmha.operations.deployment import cluster_plan, outline, preview, report
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Line, Part
+from kvmha.stack.corosync import desired as corosync
+from kvmha.stack.corosync.diff import diff
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 
 FOLDER = ROOT / "tests/cases/outline"

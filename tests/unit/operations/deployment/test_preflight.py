@@ -6,9 +6,9 @@ import pytest
 
 from kvmha import __version__
 from kvmha.core.errors import Problem, texts
-from kvmha.deployment import preflight
 from kvmha.observing.problems.grouping import grouped
-from kvmha.pillar import load
+from kvmha.operations.deployment import preflight
+from kvmha.stack.pillar import load
 from tests.support.seen import NAMES, SBD, STORE, change, hosts
 
 

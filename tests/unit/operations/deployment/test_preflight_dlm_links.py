@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.deployment import preflight
-from kvmha.observing.facts.system_host import facts as host_facts
-from kvmha.pillar import load
+from kvmha.observing.readers.host import facts as host_facts
+from kvmha.operations.deployment import preflight
+from kvmha.stack.pillar import load
 from tests.support.seen import hosts
 
 

@@ -6,12 +6,12 @@ import pytest
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Plan
-from kvmha.corosync import desired as build
-from kvmha.corosync import format_cmap as corosync_cmap
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.deployment import restarts
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.pillar import load
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import format_cmap as corosync_cmap
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.pillar import load
 
 # What corosync-cmapctl 3.1.7 prints of a node of three.
 CMAP = """\
@@ -44,7 +44,9 @@ def spec(example):
 
 def outstanding(spec, timeout=0, **running):
     environment = sbd.settings(spec) | running
-    return {change.address: change.old for change in restarts.of_sbd(spec, environment, timeout)}
+    return {
+        change.address: change.old for change in desired_restarts.of_sbd(spec, environment, timeout)
+    }
 
 
 def test_what_sbd_runs_with_is_held_against_the_pillar(spec):
@@ -53,7 +55,9 @@ def test_what_sbd_runs_with_is_held_against_the_pillar(spec):
     # Pacemaker alone was restarted since: the watchdog itself tells. A driver may round.
     assert outstanding(spec, timeout=35) == {"running:SBD_WATCHDOG_TIMEOUT": "35"}
     assert outstanding(spec, timeout=16) == {}
-    assert not list(restarts.of_sbd(spec, {}, 0))  # a stopped cluster reads its files anyway
+    assert not list(
+        desired_restarts.of_sbd(spec, {}, 0)
+    )  # a stopped cluster reads its files anyway
 
 
 @pytest.mark.parametrize(
@@ -69,13 +73,13 @@ def test_what_sbd_runs_with_is_held_against_the_pillar(spec):
 def test_what_corosync_reads_at_its_start(section, key, value, alone):
     running = corosync_cmap.parse(CMAP)
     desired = corosync_cmap.parse(CMAP)
-    assert not list(restarts.of_corosync(running, desired))
+    assert not list(desired_restarts.of_corosync(running, desired))
     desired.section(section).set(key, value)
-    changes = list(restarts.of_corosync(running, desired))
+    changes = list(desired_restarts.of_corosync(running, desired))
     assert [change.address for change in changes] == (
         [] if alone is None else [f"running:{corosync_conf.FILE}:{section}.{key}"]
     )
-    assert [restarts.takes_all(change) for change in changes] == (
+    assert [desired_restarts.takes_all(change) for change in changes] == (
         [] if alone is None else [not alone]
     )
 
@@ -83,11 +87,11 @@ def test_what_corosync_reads_at_its_start(section, key, value, alone):
 def plans(spec, nodes, **running):
     """Return the plans of all nodes, of which ``nodes`` run with other settings."""
     environment = sbd.settings(spec) | running
-    changes = tuple(restarts.of_sbd(spec, environment, 0))
+    changes = tuple(desired_restarts.of_sbd(spec, environment, 0))
     names = [node.name for node in spec.nodes]
     vms = [vm.name for vm in spec.vms]
     return {
-        name: Plan(changes, name, impact=restarts.impact(spec, name, vms))
+        name: Plan(changes, name, impact=desired_restarts.impact(spec, name, vms))
         if name in nodes
         else Plan()
         for name in names
@@ -97,28 +101,28 @@ def plans(spec, nodes, **running):
 def test_only_nodes_with_older_settings_restart_and_only_when_allowed(spec):
     names = [node.name for node in spec.nodes]
     planned = plans(spec, names[1:], SBD_WATCHDOG_TIMEOUT="35")
-    todo = restarts.of_cluster(spec, planned, ALLOWED)
-    assert [restarts.node_of(change) for change in todo.changes] == names[1:]
+    todo = desired_restarts.of_cluster(spec, planned, ALLOWED)
+    assert [desired_restarts.node_of(change) for change in todo.changes] == names[1:]
     assert [line.partition(":")[0] for line in todo.impact] == names[1:]
-    refused = restarts.of_cluster(spec, planned, Allowance.from_pillar("reload"))
+    refused = desired_restarts.of_cluster(spec, planned, Allowance.from_pillar("reload"))
     assert not refused and not refused.impact
-    assert all(restarts.COMMAND in note and "35 -> 15" in note for note in refused.notes)
-    assert restarts.of_cluster(spec, dict.fromkeys(names, Plan()), ALLOWED) == Plan()
+    assert all(desired_restarts.COMMAND in note and "35 -> 15" in note for note in refused.notes)
+    assert desired_restarts.of_cluster(spec, dict.fromkeys(names, Plan()), ALLOWED) == Plan()
 
 
 def test_preview_says_what_each_vm_does(example, changed):
     spec = load(changed(example("lab"), {"vms[0].migrate": True}))
     vm = spec.vms[0].name
-    assert restarts.impact(spec, "ha-host1", [vm, "stranger"]) == (
+    assert desired_restarts.impact(spec, "ha-host1", [vm, "stranger"]) == (
         f"ha-host1: its cluster services restart; live-migrated to another node: {vm}",
     )
 
 
 def test_no_node_restarts_where_the_others_would_lose_quorum(example, changed):
     two = load(changed(example("lab"), {"nodes[2]": None, "corosync.quorum.two_node": False}))
-    assert not restarts.keeps_quorum(two, "ha-host1")
+    assert not desired_restarts.keeps_quorum(two, "ha-host1")
     planned = plans(two, ["ha-host1"], SBD_WATCHDOG_DEV="/dev/watchdog9")
-    todo = restarts.of_cluster(two, planned, ALLOWED)
+    todo = desired_restarts.of_cluster(two, planned, ALLOWED)
     assert not todo and "would lose quorum" in todo.notes[0]
 
 
@@ -128,7 +132,7 @@ def test_qdevice_waits_no_longer_than_the_watchdog_in_use():
 
     def written(milliseconds, watchdog):
         new = corosync_conf.parse(conf % milliseconds)
-        note = build.hold_sync_timeout(old, new, watchdog)
+        note = corosync_desired.hold_sync_timeout(old, new, watchdog)
         value = new.section("quorum").section("device").get("sync_timeout")
         assert bool(note) == (value != str(milliseconds))
         return value

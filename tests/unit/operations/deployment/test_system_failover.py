@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.deployment import system_failover as failover
+from kvmha.operations.deployment import system_failover as failover
 from tests.fleet.minions import finished_job
 
 TIMES = {"host": "ha-host2", "seconds": 60.0, "detection": 9.0, "fencing": 30.0, "start": 21.0}

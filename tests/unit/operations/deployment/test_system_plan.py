@@ -6,16 +6,16 @@ import subprocess
 
 import pytest
 
-from kvmha.calls.system_node_calls import SYNC
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.deployment import preview, system_plan
-from kvmha.deployment.node_steps import LIVE
-from kvmha.jobs import system_silence
+from kvmha.jobs import silence
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.deployment import preview, system_plan
+from kvmha.stack.node_calls import SYNC
+from kvmha.stack.stages.node_steps import LIVE
 from tests.support.observed import observed
 from tests.support.planning_nodes import PlanningNodes
 
@@ -240,7 +240,7 @@ def test_the_key_of_a_silent_minion_is_looked_at(make_master, spec, tmp_path, fo
     master.opts["pki_dir"] = tmp_path
     for name in ("minions/ha-host1", "minions/ha-host2", f"{folder}/ha-host3"):
         files.write(tmp_path / name, "")
-    (problem,) = system_silence.causes(master, spec, Snapshot(0, ()))
+    (problem,) = silence.causes(master, spec, Snapshot(0, ()))
     assert problem.place == "ha-host3" and cause in problem.message
 
 
@@ -249,7 +249,7 @@ def test_a_node_behind_a_syndic_is_named_among_others(make_master, spec, tmp_pat
     master.opts.update(cluster_pki_dir=tmp_path, order_masters=True)
     for name in ("ha-host1", "ha-host2"):
         files.write(tmp_path / "minions" / name, "")
-    (problem,) = system_silence.causes(master, spec, Snapshot(0, ()))
+    (problem,) = silence.causes(master, spec, Snapshot(0, ()))
     assert problem.place == "ha-host3" and "syndic" in problem.message
 
 

@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.calls import system_node_calls as node_calls
 from kvmha.core.errors import KvmhaError, Refused, refuse_options
-from kvmha.corosync import system_qdevice as certutil
-from kvmha.deployment import system_qdevice as qdevice
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.deployment import system_qdevice as qdevice
+from kvmha.stack import node_calls
+from kvmha.stack.corosync import qdevice as corosync_qdevice
 
 PEM = "-----BEGIN CERTIFICATE-----\nqnetd\n"
 
@@ -57,7 +57,7 @@ def master(minions, make_master, spec, monkeypatch):
         "sign": lambda _host, _cluster, request: f"signed {request}",
         "install": install,
     }.items():
-        monkeypatch.setattr(certutil, name, stand_in)
+        monkeypatch.setattr(corosync_qdevice, name, stand_in)
     cluster = replace(spec, qdevice=replace(spec.qdevice, minion="qnetd"))
     monkeypatch.setattr(Master, "cluster", lambda *_: ("", cluster))
     monkeypatch.setattr(Master, "sync_minions", lambda *_: None)

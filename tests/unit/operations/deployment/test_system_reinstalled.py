@@ -7,14 +7,14 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.config_backup.system_master import store_of
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.deployment import preview, system_failover, system_plan
-from kvmha.deployment.stages import steps
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.domain import desired as domain
+from kvmha.operations.cluster.config_backup.on_master import store_of
+from kvmha.operations.deployment import preview, system_failover, system_plan
+from kvmha.stack.pillar import load
+from kvmha.stack.stages.stages import steps
+from kvmha.stack.vms.domain import desired as domain
 from tests.conftest import ROOT
 from tests.support.planning_nodes import PlanningNodes
 

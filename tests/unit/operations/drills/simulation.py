@@ -10,9 +10,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from itertools import permutations
 
-from kvmha.drills.backend import NoAnswer
 from kvmha.observing.facts import aspects
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
+from kvmha.operations.drills.backend import NoAnswer
 
 DETECT, FENCE, BOOT, START, LATE = 6.0, 20.0, 40.0, 15.0, 70.0
 STORAGE_LOSS, UNEVEN = 30.0, 180.0

@@ -8,14 +8,14 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.drills import actions, expectations, scenarios
-from kvmha.drills.engine import Run
-from kvmha.drills.expectations import Expectations, Setting
-from kvmha.drills.outcome import down_in
-from kvmha.drills.record import Record
-from kvmha.drills.schema import Drill, Step
+from kvmha.model.drills import Drill, Step
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.pillar import load
+from kvmha.operations.drills import actions, expectations, scenarios
+from kvmha.operations.drills.engine import Run
+from kvmha.operations.drills.expectations import Expectations, Setting
+from kvmha.operations.drills.outcome import down_in
+from kvmha.operations.drills.record import Record
+from kvmha.stack.pillar import load
 from tests.support.observed import changed as with_facts
 from tests.support.observed import observed as observed_node
 from tests.unit.operations.drills.simulation import Cluster

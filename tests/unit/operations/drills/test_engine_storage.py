@@ -7,12 +7,12 @@ from dataclasses import replace
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.drills import actions, expectations, preflight, scenarios, timing
-from kvmha.drills.engine import Run
-from kvmha.drills.expectations import Setting
-from kvmha.drills.record import Record
-from kvmha.drills.schema import Step
-from kvmha.pillar import load
+from kvmha.model.drills import Step
+from kvmha.operations.drills import actions, expectations, preflight, scenarios, timing
+from kvmha.operations.drills.engine import Run
+from kvmha.operations.drills.expectations import Setting
+from kvmha.operations.drills.record import Record
+from kvmha.stack.pillar import load
 from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")

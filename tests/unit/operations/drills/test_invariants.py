@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from kvmha.drills import invariants
-from kvmha.drills.invariants import NAMES, Terms, breaches
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.pillar import load
+from kvmha.operations.drills import invariants
+from kvmha.operations.drills.invariants import NAMES, Terms, breaches
+from kvmha.stack.pillar import load
 from tests.support.observed import observed as observed_node
 
 QUORUM, GRACE, VM, ADDRESS, DISK, SAID = NAMES

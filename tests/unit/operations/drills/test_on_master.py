@@ -11,12 +11,12 @@ import pytest
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.serialize import from_dict
-from kvmha.drills import preflight
-from kvmha.drills import system as orders
-from kvmha.drills import system_master as drill_runs
-from kvmha.drills.record import Record
+from kvmha.jobs.salt_adapter.waiting import WORKING
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.salt_adapter.waiting import WORKING
+from kvmha.operations.drills import on_master as drills
+from kvmha.operations.drills import preflight
+from kvmha.operations.drills import system_orders as orders
+from kvmha.operations.drills.record import Record
 from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
@@ -86,12 +86,12 @@ def runner(nodes, make_master, example, monkeypatch):
         "pause": pause,
     }.items():
         monkeypatch.setattr(type(master.world), name, method)
-    monkeypatch.setattr(drill_runs, "validate", lambda _master, _spec: [])
+    monkeypatch.setattr(drills, "validate", lambda _master, _spec: [])
     # The simulation has no corosync.conf and no disks of SBD's to judge.
     monkeypatch.setattr(preflight, "hazards", lambda _spec, _seen: [])
 
     def call(name, **asked):
-        return master.call(drill_runs.run, name=name, spec=pillar["kvmha"], **asked)
+        return master.call(drills.run, name=name, spec=pillar["kvmha"], **asked)
 
     return call
 

@@ -8,12 +8,12 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills import actions, invariants, preflight, scenarios
-from kvmha.drills.actions import node_of, resolve
-from kvmha.drills.expectations import Setting
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.schema import FAULTS, NEEDED, Step, selector
-from kvmha.pillar import load
+from kvmha.model.drills import FAULTS, NEEDED, Step, selector
+from kvmha.operations.drills import actions, invariants, preflight, scenarios
+from kvmha.operations.drills.actions import node_of, resolve
+from kvmha.operations.drills.expectations import Setting
+from kvmha.operations.drills.faults import kinds as faults
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 from tests.support.observed import changed as with_facts

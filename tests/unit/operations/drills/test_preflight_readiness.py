@@ -6,12 +6,12 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills.preflight import hazards
 from kvmha.observing.facts.aspects import CorosyncSettings
 from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.checks import status
-from kvmha.pillar import load
+from kvmha.operations.drills.preflight import hazards
+from kvmha.stack.pillar import load
 from tests.support import observed
 from tests.support.planted import CASES, refusals
 from tests.unit.observing.problems.test_status import SPEC, found_in

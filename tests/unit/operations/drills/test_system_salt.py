@@ -8,16 +8,16 @@ import signal
 
 import pytest
 
-from kvmha.calls.system_node_calls import Minion, answer
 from kvmha.core import signals
 from kvmha.core.serialize import from_dict
-from kvmha.drills import system_node
-from kvmha.drills import system_records as drill_records
-from kvmha.drills.backend import Backend
-from kvmha.drills.record import Record
-from kvmha.drills.system_salt import OverSalt
-from kvmha.jobs import system_nodes
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import nodes as jobs_nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.drills import on_node
+from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.drills.backend import Backend
+from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.system_salt import OverSalt
+from kvmha.stack.node_calls import Minion, answer
 
 NAMES = ("n1", "n2", "n3")
 
@@ -41,7 +41,7 @@ class Nodes:
 
 
 def backend(nodes):
-    class StandIns(system_nodes.Nodes):
+    class StandIns(jobs_nodes.Nodes):
         def replies(self, names, _function, kwargs, _waits):
             return nodes(names, kwargs)
 
@@ -138,8 +138,8 @@ def test_fencing_that_stays_off_is_told_and_its_timers_stay():
 def test_faults_in_force_are_told_with_their_node(monkeypatch):
     cut = {"fault": "cut", "in_force": True}
     gone = {"fault": "fill", "in_force": False}
-    monkeypatch.setattr(system_node.faults, "status", lambda _: {"faults": [cut, gone]})
-    answers = {"n1": {"result": system_node.in_force(Minion())}, "n2": None, "n3": {"error": "no"}}
+    monkeypatch.setattr(on_node.faults, "status", lambda _: {"faults": [cut, gone]})
+    answers = {"n1": {"result": on_node.in_force(Minion())}, "n2": None, "n3": {"error": "no"}}
     assert backend(Nodes({"in_force": answers})).in_force() == [
         "n1: cut is still active",
         "n3: cannot check its faults: no",
@@ -148,8 +148,10 @@ def test_faults_in_force_are_told_with_their_node(monkeypatch):
 
 def test_a_node_heals_although_its_pillar_has_changed(monkeypatch):
     healed = []
-    monkeypatch.setattr(system_node.faults, "heal", lambda _, drill: healed.append(drill))
-    answer(Minion(digest="pillar:1234"), "act", "drills.system_node.heal", {"drill": "friday"})
+    monkeypatch.setattr(on_node.faults, "heal", lambda _, drill: healed.append(drill))
+    answer(
+        Minion(digest="pillar:1234"), "act", "operations.drills.on_node.heal", {"drill": "friday"}
+    )
     assert healed == ["friday"]
 
 

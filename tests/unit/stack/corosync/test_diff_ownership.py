@@ -8,11 +8,11 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from kvmha.core.errors import InvalidInput
-from kvmha.corosync import desired as build
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.export import export
-from kvmha.pillar import load_part
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import diff
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync.export import export
+from kvmha.stack.pillar import load_part
 from tests.conftest import ROOT
 from tests.support.domain_leaves import ways, without
 
@@ -38,20 +38,22 @@ def one_value_less(draw):
         less = load_part(without(whole, path))
     except InvalidInput:  # it is a mistake to say the rest without it
         assume(False)
-    return name, build.build(load_part(whole)), less, ".".join(map(str, path))
+    return name, corosync_desired.build(load_part(whole)), less, ".".join(map(str, path))
 
 
 @settings(max_examples=300, deadline=None)
 @given(one_value_less())
 def test_any_value_that_leaves_is_named_or_removed(case):
     name, before, less, place = case
-    desired = corosync_conf.flatten(build.build(less))
-    rebuilt = build.build(less, before)
+    desired = corosync_conf.flatten(corosync_desired.build(less))
+    rebuilt = corosync_desired.build(less, before)
     left = set(corosync_conf.flatten(rebuilt)) - set(desired)
-    assert left - set(build._PACKAGED) <= set(build.unmanaged(less, before)), (name, place)
+    assert left - set(corosync_desired._PACKAGED) <= set(
+        corosync_desired.unmanaged(less, before)
+    ), (name, place)
     strict = dataclasses.replace(less, unmanaged="remove")
-    after = build.build(strict, before)
+    after = corosync_desired.build(strict, before)
     assert corosync_conf.flatten(after) == desired, (name, place)
     for part, document in ((less, rebuilt), (strict, after)):
-        again = build.build(part, document)
-        assert corosync_diff.diff(document, again, running=True) == (), (name, place)
+        again = corosync_desired.build(part, document)
+        assert diff.diff(document, again, running=True) == (), (name, place)

@@ -8,14 +8,13 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from kvmha.core.errors import InvalidInput
-from kvmha.corosync import desired as build
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.export import export
-from kvmha.corosync.keys import lists, options
-from kvmha.corosync.schema import CorosyncPart
-from kvmha.pillar import load_part
-from kvmha.spec.part import is_part
+from kvmha.model.corosync import CorosyncPart
+from kvmha.model.part import is_part
+from kvmha.stack.corosync import desired, diff
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync.export import export
+from kvmha.stack.corosync.keys import lists, options
+from kvmha.stack.pillar import load_part
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/corosync_export").iterdir())
@@ -34,9 +33,9 @@ def check_round_trip(document):
         return
     assert is_part(pillar)
     part = load_part(pillar)
-    assert corosync_diff.diff(document, build.build(part, document), running=True) == ()
-    assert build.unmanaged(part, document) == ()
-    anew = corosync_conf.parse(corosync_conf.render(build.build(part)))
+    assert diff.diff(document, desired.build(part, document), running=True) == ()
+    assert desired.unmanaged(part, document) == ()
+    anew = corosync_conf.parse(corosync_conf.render(desired.build(part)))
     assert corosync_conf.flatten(anew) == corosync_conf.flatten(document)
     assert export(anew) == export(document)
 
@@ -53,15 +52,15 @@ def test_nothing_is_lost_on_the_way_to_the_pillar_and_back(case):
 def test_an_export_touches_no_byte_of_the_file_it_was_taken_from(case):
     _, document = case
     # Of a key that is said twice, the value that does not count goes.
-    document = build.build(load_part(export(document)), document)
+    document = desired.build(load_part(export(document)), document)
     part = load_part(export(document))
-    assert corosync_conf.render(build.build(part, document)) == corosync_conf.render(document)
+    assert corosync_conf.render(desired.build(part, document)) == corosync_conf.render(document)
 
 
 def test_removing_what_is_not_in_the_pillar_finds_nothing_after_an_export(case):
     _, document = case
     part = load_part(export(document) | {"unmanaged": "remove"})
-    assert corosync_diff.diff(document, build.build(part, document), running=True) == ()
+    assert diff.diff(document, desired.build(part, document), running=True) == ()
 
 
 # --- what cannot be said -----------------------------------------------------------------------
@@ -82,7 +81,7 @@ def test_a_secret_is_not_exported_and_not_shown():
 
 def test_a_secret_is_not_shown_in_a_plan():
     old = corosync_conf.parse("totem {\n  key: dGhlLXNlY3JldA\n}\n")
-    (change,) = corosync_diff.diff(old, corosync_conf.Section(), running=True)
+    (change,) = diff.diff(old, corosync_conf.Section(), running=True)
     assert change.address == "corosync.conf:totem.key"
     assert change.old == "(secret)" and "dGhl" not in change.text()
 
@@ -182,7 +181,7 @@ def identity(path, number):
 @given(parts().filter(bool))
 def test_whatever_the_pillar_says_is_read_back_from_the_file(said):
     part = load_part({"corosync": said})
-    document = corosync_conf.parse(corosync_conf.render(build.build(part)))
+    document = corosync_conf.parse(corosync_conf.render(desired.build(part)))
     assert load_part(export(document) or {"corosync": {}}) == part
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.corosync import format_tools as corosync_seen
+from kvmha.stack.corosync import format_tools
 
 NAMES = {"1": "ha-host1", "2": "ha-host2", "3": "ha-host3"}
 COROSYNC_31 = """\
@@ -74,7 +74,7 @@ Flags:            {flags}
     ids=["3.1", "3.0", "2", "stopped"],
 )
 def test_links_are_read(text, links):
-    assert corosync_seen.links(text, NAMES) == links
+    assert format_tools.links(text, NAMES) == links
 
 
 @pytest.mark.parametrize(
@@ -87,7 +87,7 @@ def test_links_are_read(text, links):
 )
 def test_votes_are_read(values, votes):
     fields = dict(zip(("quorate", "quorum", "flags"), values, strict=True))
-    quorum = corosync_seen.quorum(QUORUM.format(**fields), {})
+    quorum = format_tools.quorum(QUORUM.format(**fields), {})
     assert (quorum.needed, quorum.flags) == votes
 
 
@@ -105,4 +105,4 @@ def test_votes_are_read(values, votes):
 )
 def test_members_are_told_by_name(rows, members):
     text = QUORUM.format(quorate="Yes", quorum="2", flags="") + rows
-    assert corosync_seen.quorum(text, NAMES).members == tuple(NAMES.values())[:members]
+    assert format_tools.quorum(text, NAMES).members == tuple(NAMES.values())[:members]

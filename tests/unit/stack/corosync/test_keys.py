@@ -9,17 +9,16 @@ import yaml
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.plan import Action, Disruption
-from kvmha.corosync import cost as corosync_cost
-from kvmha.corosync import desired as build
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync.export import export
-from kvmha.corosync.keys import options
-from kvmha.corosync.schema import Corosync, CorosyncPart
-from kvmha.pillar import load, load_part
-from kvmha.schema.fields import class_of, fields_of
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.part import is_part
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.corosync import Corosync, CorosyncPart
+from kvmha.model.part import is_part
+from kvmha.model.schema.fields import class_of, fields_of
+from kvmha.stack.corosync import cost as corosync_cost
+from kvmha.stack.corosync import desired, diff
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.corosync.export import export
+from kvmha.stack.corosync.keys import options
+from kvmha.stack.pillar import load, load_part
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 
@@ -47,7 +46,7 @@ def pillar(place, value):
 @check_all(("path", "place", "meta"), WORDS)
 def test_a_word_is_built_at_its_path_and_read_back(path, place, meta):
     part = pillar(place, meta.example)
-    document = build.build(load_part(part))
+    document = desired.build(load_part(part))
     (address,) = corosync_conf.flatten(document)
     bare = corosync_cost.bare(address)
     assert bare.startswith(path.removesuffix("*")) if meta.kind == "scalars" else bare == path
@@ -109,9 +108,9 @@ def test_no_time_at_all_can_be_said_where_corosync_takes_it(cluster):
 
 def test_what_the_pillar_says_wins_over_what_is_derived(example, changed):
     two = changed(example("lab"), {"nodes[2]": None})
-    assert build.build(load(two)).section("quorum").get("two_node") == "1"
+    assert desired.build(load(two)).section("quorum").get("two_node") == "1"
     explicit = two | {"corosync": {"quorum": {"two_node": False, "provider": "other"}}}
-    quorum = build.build(load(explicit)).section("quorum")
+    quorum = desired.build(load(explicit)).section("quorum")
     assert (quorum.get("two_node"), quorum.get("provider")) == ("0", "other")
 
 
@@ -121,20 +120,20 @@ def test_two_nodes_beside_a_qdevice_of_the_file_are_no_two_node(
 ):
     two = load(changed(example("lab"), {"nodes[2]": None, "unmanaged": unmanaged}))
     old = corosync_conf.parse("quorum {\ndevice {\nmodel: net\n}\n}\n")
-    assert build.build(two, old).section("quorum").get("two_node") == two_node
+    assert desired.build(two, old).section("quorum").get("two_node") == two_node
 
 
 def test_two_nodes_with_three_votes_are_no_two_node(example, changed):
     extra = {"corosync": {"nodelist": [{"name": "ha-host1", "quorum_votes": 2}]}}
     spec = load(changed(example("lab"), {"nodes[2]": None}) | extra)
-    assert build.build(spec).section("quorum").get("two_node") is None
+    assert desired.build(spec).section("quorum").get("two_node") is None
 
 
 def test_the_manual_says_what_can_be_said(example):
     manual = ROOT / "docs" / "how-to" / "corosync-conf.md"
     (block,) = re.findall(r"```yaml\n(.*?)```", manual.read_text(), re.DOTALL)
     spec = load(example("three_node") | yaml.safe_load(block)["kvmha"])
-    assert corosync_conf.flatten(build.build(spec))["nodelist.node[ha-host1].quorum_votes"] == "2"
+    assert corosync_conf.flatten(desired.build(spec))["nodelist.node[ha-host1].quorum_votes"] == "2"
 
 
 # --- what is not in the pillar -----------------------------------------------------------------
@@ -148,32 +147,32 @@ LEFT = ("totem.knet_mtu", "logging.fileline", "amf.mode")
 
 def test_what_is_not_in_the_pillar_is_named(cluster):
     old = corosync_conf.parse(FOREIGN)
-    assert build.unmanaged(cluster(), old) == LEFT
-    assert build.unmanaged(cluster(totem={"knet_mtu": 1400}), old) == LEFT[1:]
+    assert desired.unmanaged(cluster(), old) == LEFT
+    assert desired.unmanaged(cluster(totem={"knet_mtu": 1400}), old) == LEFT[1:]
 
 
 def test_the_logging_of_the_distribution_is_not_named_until_somebody_changes_it(cluster):
     text = (ROOT / "tests/cases/corosync_export/debian12_package/corosync.conf").read_text()
-    assert build.unmanaged(cluster(), corosync_conf.parse(text)) == ()
+    assert desired.unmanaged(cluster(), corosync_conf.parse(text)) == ()
     edited = corosync_conf.parse(text.replace("debug: off", "debug: on", 1))
-    assert build.unmanaged(cluster(), edited) == ("logging.debug",)
+    assert desired.unmanaged(cluster(), edited) == ("logging.debug",)
 
 
 def test_removing_takes_all_of_it_and_nothing_of_ours(example):
     spec = load(example("lab") | {"unmanaged": "remove"})
     old = corosync_conf.parse(FOREIGN)
-    new = build.build(spec, old)
-    gone = {c.address for c in corosync_diff.diff(old, new, running=True) if c.new is None}
+    new = desired.build(spec, old)
+    gone = {c.address for c in diff.diff(old, new, running=True) if c.new is None}
     assert gone == {f"corosync.conf:{address}" for address in LEFT}
     text = corosync_conf.render(new)
     assert "# mine" in text and "amf" not in text and "timestamp: hires" in text
-    assert corosync_conf.render(build.build(spec, new)) == text
+    assert corosync_conf.render(desired.build(spec, new)) == text
 
 
 def test_a_part_says_nothing_of_what_it_does_not_name():
     part = load_part({"corosync": {"token": "7s"}})
     old = corosync_conf.parse(FOREIGN)
-    (change,) = corosync_diff.diff(old, build.build(part, old), running=True)
+    (change,) = diff.diff(old, desired.build(part, old), running=True)
     assert change.text() == "+ corosync.conf:totem.token = 7000  [reload]"
 
 

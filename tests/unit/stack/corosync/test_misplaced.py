@@ -5,10 +5,9 @@ from __future__ import annotations
 import logging
 
 from kvmha.core.runner import Runner
-from kvmha.corosync import format_conf, misplaced
-from kvmha.corosync import system as corosync
-from kvmha.corosync.keys import every_option
-from kvmha.pillar.loader import load_part
+from kvmha.stack.corosync import corosync, format_conf, misplaced
+from kvmha.stack.corosync.keys import every_option
+from kvmha.stack.pillar.loader import load_part
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 

@@ -6,14 +6,14 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Result, Runner
-from kvmha.corosync import format_cmap as corosync_cmap
-from kvmha.corosync import system as corosync
-from kvmha.corosync.format_conf import flatten
 from kvmha.observing.facts.aspects import Settings
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.observing.facts.system_settings import of_corosync
 from kvmha.observing.problems.settings import unsafe
-from kvmha.pillar import load
+from kvmha.observing.readers.settings import of_corosync
+from kvmha.stack.corosync import corosync
+from kvmha.stack.corosync import format_cmap as corosync_cmap
+from kvmha.stack.corosync.format_conf import flatten
+from kvmha.stack.pillar import load
 
 MAP = """\
 totem.consensus (u32) = 1200

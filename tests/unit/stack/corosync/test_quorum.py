@@ -9,10 +9,10 @@ import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from kvmha.corosync import quorum
-from kvmha.corosync.quorum import Before, Graph, Partition, Rules, predict
-from kvmha.drills.outcome import outcome_text
-from kvmha.pillar import load
+from kvmha.operations.drills.outcome import outcome_text
+from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync.quorum import Before, Graph, Partition, Rules, predict
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/quorum").glob("*.yaml"))

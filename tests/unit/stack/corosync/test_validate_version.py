@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 import yaml
 
-from kvmha.corosync.validate_version import fitted, problems
-from kvmha.pillar import load
+from kvmha.stack.corosync.validate_version import fitted, problems
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 
 FOLDERS = sorted((ROOT / "tests/cases/corosync_version").glob("*/*"))

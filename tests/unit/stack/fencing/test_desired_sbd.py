@@ -9,10 +9,10 @@ import pytest
 from kvmha.core.consent import Signature
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
-from kvmha.disks.format_sbd import Header, Timeouts
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.fencing.schema import Fencing, Sbd
-from kvmha.pillar import load
+from kvmha.model.fencing import Fencing, Sbd
+from kvmha.stack.disks.format_sbd import Header, Timeouts
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.pillar import load
 from tests.support.check_all import check_all
 
 CONFIG = "/etc/default/sbd"

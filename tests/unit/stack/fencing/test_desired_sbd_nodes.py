@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.plan import Disruption
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.host.format_sysconfig import parse
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load
-from kvmha.resources import desired as build
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.host.format_sysconfig import parse
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
 
 CONFIG = "/etc/sysconfig/sbd"
 THIRD = {"name": "kvm-c", "id": 3, "links": ["192.168.10.13", "10.10.10.13"]}
@@ -30,7 +30,7 @@ def counts(example, changed):
 def test_the_cib_follows_the_number_of_nodes(counts):
     text, texts = cib.EMPTY, []
     for spec in counts:
-        text, changes, _ = cib_merge.edit(text, build.build(spec, "external/sbd", "fencing"))
+        text, changes, _ = cib_merge.edit(text, desired.build(spec, "external/sbd", "fencing"))
         texts.append([change.text() for change in changes])
     gone = [
         "- cib:property/priority-fencing-delay (was 60s)",

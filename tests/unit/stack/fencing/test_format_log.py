@@ -7,12 +7,12 @@ from datetime import datetime
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.fencing import format_log as fencing_log
+from kvmha.jobs import fencing_ledger
 from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.facts.system_services import fenced
-from kvmha.observing.views import system_fencing_history
-from kvmha.pillar import load
+from kvmha.observing.readers.services import fenced
+from kvmha.stack.fencing import format_log as fencing_log
+from kvmha.stack.pillar import load
 from tests.support.observed import observed
 
 NOW = datetime(2027, 1, 2, 3, 4, 5)
@@ -91,15 +91,15 @@ def test_a_device_that_is_gone_from_the_pillar_proves_nothing_more(spec, example
 
 
 def test_the_ledger_lasts_in_a_file(tmp_path):
-    path = system_fencing_history.path_of(str(tmp_path), "alpha")
-    assert system_fencing_history.read(path) == {}
+    path = fencing_ledger.path_of(str(tmp_path), "alpha")
+    assert fencing_ledger.read(path) == {}
     proofs = {
         "ha-host2": fencing_history.NodeFencing("ha-host2", ("sbd",), 9.0, proven={"sbd": 9.0})
     }
-    system_fencing_history.write(path, proofs)
+    fencing_ledger.write(path, proofs)
     before = path.stat().st_mtime_ns
-    system_fencing_history.write(path, proofs)
-    assert system_fencing_history.read(path) == proofs
+    fencing_ledger.write(path, proofs)
+    assert fencing_ledger.read(path) == proofs
     assert path.stat().st_mtime_ns == before, "nothing has changed"
 
 
@@ -108,11 +108,11 @@ def test_a_broken_ledger_is_an_error_with_a_hint(tmp_path, text):
     path = tmp_path / "alpha.json"
     path.write_text(text)
     with pytest.raises(KvmhaError, match=r"alpha\.json is damaged") as caught:
-        system_fencing_history.read(path)
+        fencing_ledger.read(path)
     assert f"rm {path}" in caught.value.hint
 
 
 def test_a_ledger_that_cannot_be_kept_is_an_error(tmp_path):
     (tmp_path / "kvmha").write_text("")
     with pytest.raises(KvmhaError, match="cannot save the fencing history"):
-        system_fencing_history.write(system_fencing_history.path_of(str(tmp_path), "alpha"), {})
+        fencing_ledger.write(fencing_ledger.path_of(str(tmp_path), "alpha"), {})

@@ -8,9 +8,9 @@ import pytest
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.fencing import system_start_delay
-from kvmha.operations.maintenance import system_services
-from kvmha.pillar.document import PLANNED, digest, own_document
+from kvmha.stack.fencing import start_delay
+from kvmha.stack.pacemaker import cluster_services
+from kvmha.stack.pillar.document import PLANNED, digest, own_document
 from tests.conftest import ROOT
 
 START = Plan((Change(Action.RUN, "service:pacemaker.start", "inactive", "start"),))
@@ -20,7 +20,7 @@ START = Plan((Change(Action.RUN, "service:pacemaker.start", "inactive", "start")
 def start(example, tmp_path, monkeypatch):
     """Return a function that calls a module; it returns whether systemd then skips the delay."""
     drop_in, loaded, skipped = tmp_path / "start.conf", [False], []
-    monkeypatch.setattr(system_start_delay, "_DROP_IN", drop_in)
+    monkeypatch.setattr(start_delay, "_DROP_IN", drop_in)
 
     def run(argv, **_options):
         if argv[1] == "start":
@@ -43,7 +43,7 @@ def start(example, tmp_path, monkeypatch):
         kvmha, maintenance = module("kvmha", pillar), module("kvmha_maintenance", pillar)
         kvmha._services = lambda *_: (Plan(), Plan(), START)
         monkeypatch.setattr(kvmha.host, "was_node", lambda: was_node)
-        monkeypatch.setattr(system_services, "wait_online", lambda *_: None)
+        monkeypatch.setattr(cluster_services, "wait_online", lambda *_: None)
         maintenance.__salt__ = {"kvmha.services_apply": lambda _: kvmha.services_apply(expect="x")}
         monkeypatch.setattr(Plan, "refuse_stale", lambda *_: None)
         if options:

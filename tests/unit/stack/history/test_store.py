@@ -10,22 +10,22 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.command.system_main import main
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.history import caller
-from kvmha.history.entry import Entry
-from kvmha.history.query import Query
-from kvmha.history.system_recording import on_host
-from kvmha.history.system_store import Batch, Store
-from kvmha.notifications.desired import SETTINGS, Settings
-from kvmha.notifications.format_message import Message
-from kvmha.notifications.schema import Notifications
-from kvmha.notifications.system_history import MESSAGES, read
-from kvmha.notifications.system_keeper import Keeper
-from kvmha.vms import system_lock as lock
-from kvmha.vms.tasks import system as tasks
+from kvmha.model.notifications import Notifications
+from kvmha.stack.history import caller
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.history.query import Query
+from kvmha.stack.history.recording import on_host
+from kvmha.stack.history.store import Batch, Store
+from kvmha.stack.notifications.desired import SETTINGS, Settings
+from kvmha.stack.notifications.format_message import Message
+from kvmha.stack.notifications.node_history import MESSAGES, read
+from kvmha.stack.vms import lock
+from kvmha.stack.vms.tasks import tasks
+from kvmha.unattended.command.main import main
+from kvmha.unattended.watcher.keeper import Keeper
 from tests.conftest import ROOT
 
 NOW, DAY = time.time(), 86_400
@@ -102,7 +102,7 @@ def test_a_disk_that_cannot_be_written_loses_no_entry(store, tmp_path):
 
 
 def test_a_store_that_hangs_does_not_stop_a_command(store, tmp_path, monkeypatch):
-    monkeypatch.setattr("kvmha.history.system_recording.log.disabled", True)
+    monkeypatch.setattr("kvmha.stack.history.recording.log.disabled", True)
     with (store.folder / "lock").open("a") as held:
         fcntl.flock(held, fcntl.LOCK_EX)
         with on_host("command", "start", root=tmp_path) as recording:
@@ -193,6 +193,6 @@ def test_a_hosts_refusal_is_no_failure(store, tmp_path, monkeypatch):
     def refuse(*_):
         raise Refused("it would interrupt another VM")
 
-    monkeypatch.setattr("kvmha.command.system_vms.start", refuse)
+    monkeypatch.setattr("kvmha.unattended.command.vms.start", refuse)
     assert main(["start-vm", "web1"], Runner(), tmp_path) == 1
     assert [it.outcome for it in store.entries()] == ["begun", "refused"]

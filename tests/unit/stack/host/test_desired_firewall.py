@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.host import desired_firewall as firewalld
-from kvmha.pillar import load
+from kvmha.stack.host import desired_firewall
+from kvmha.stack.pillar import load
 
 TWO_LINKS = {f"nodes[{n}].links": [f"10.0.0.{n}", f"fd00::{n}"] for n in (0, 1, 2)}
 UDPU = {"corosync.transport": "udpu"}
@@ -46,7 +46,7 @@ UDPU = {"corosync.transport": "udpu"}
     ],
 )
 def test_ports_follow_the_pillar(changes, ports, example, changed):
-    assert firewalld.ports(load(changed(example("lab"), changes))) == ports
+    assert desired_firewall.ports(load(changed(example("lab"), changes))) == ports
 
 
 def test_a_plan_is_empty_for_what_firewalld_lists(example):
@@ -54,13 +54,13 @@ def test_a_plan_is_empty_for_what_firewalld_lists(example):
     rule = 'rule family="ipv4" source address="{}" port port="{}" protocol="{}" accept'
     listed = [
         rule.format(address, number, kind)
-        for port, addresses in firewalld.desired_services(spec).items()
+        for port, addresses in desired_firewall.desired_services(spec).items()
         for number, _, kind in [port.partition("/")]
         for address in addresses
     ]
-    assert not firewalld.plan(spec, firewalld.policy(spec), listed)
-    assert firewalld.plan(spec, None, listed).changes[0].old is None
-    lost = firewalld.plan(spec, firewalld.policy(spec), listed[1:])
+    assert not desired_firewall.plan(spec, desired_firewall.policy(spec), listed)
+    assert desired_firewall.plan(spec, None, listed).changes[0].old is None
+    lost = desired_firewall.plan(spec, desired_firewall.policy(spec), listed[1:])
     assert [change.text() for change in lost.changes] == [
         "~ firewalld:5405/udp: open for 192.168.56.102, 192.168.56.103 -> "
         "open for 192.168.56.101, 192.168.56.102, 192.168.56.103"

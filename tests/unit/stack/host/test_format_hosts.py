@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core import marked_block
-from kvmha.host import format_hosts as hosts_file
+from kvmha.stack.host import format_hosts
 
 WANTED = {"ha-host1": "192.168.56.101", "ha-host2": "192.168.56.102"}
 LINES = ["192.168.56.101 ha-host1", "192.168.56.102 ha-host2"]
@@ -13,7 +13,7 @@ THEIRS = "127.0.0.1 localhost\n\n# by hand\n10.0.0.9 printer\n"
 
 
 def render(text, desired):
-    return marked_block.replace(text, hosts_file.block(desired))
+    return marked_block.replace(text, format_hosts.block(desired))
 
 
 def test_names_are_added_below_what_others_wrote():
@@ -52,12 +52,12 @@ def test_text_without_last_newline_keeps_its_last_line():
 
 @pytest.mark.parametrize("line", ["127.0.1.1 ha-host1", "127.0.1.1\tother ha-host1 # installer"])
 def test_other_address_for_a_node_is_found(line):
-    assert hosts_file.contradictions(f"{THEIRS}{line}\n", WANTED) == [line]
+    assert format_hosts.contradictions(f"{THEIRS}{line}\n", WANTED) == [line]
 
 
 def test_same_address_elsewhere_is_no_contradiction():
-    assert hosts_file.contradictions(f"{THEIRS}192.168.56.101 ha-host1\n", WANTED) == []
+    assert format_hosts.contradictions(f"{THEIRS}192.168.56.101 ha-host1\n", WANTED) == []
 
 
 def test_comments_are_no_addresses():
-    assert hosts_file.contradictions("# 127.0.1.1 ha-host1\n", WANTED) == []
+    assert format_hosts.contradictions("# 127.0.1.1 ha-host1\n", WANTED) == []

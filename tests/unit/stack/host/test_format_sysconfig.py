@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import yaml
 
-from kvmha.host import format_sysconfig as sysconfig
+from kvmha.stack.host import format_sysconfig as sysconfig
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 

@@ -7,9 +7,9 @@ import re
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for, refuse_unavailable
-from kvmha.pillar import load
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for, refuse_unavailable
+from kvmha.stack.pillar import load
 from tests.support.check_all import check_all
 
 KNOWN = [

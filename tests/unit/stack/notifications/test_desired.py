@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kvmha.core import files
-from kvmha.notifications import system
-from kvmha.notifications.desired import SETTINGS
-from kvmha.pillar import load
+from kvmha.stack.notifications import notifications
+from kvmha.stack.notifications.desired import SETTINGS
+from kvmha.stack.pillar import load
 
 MAIL = {"mail": {"to": ["ops@example.com"], "server": "example.com", "sender": "a@example.com"}}
 
@@ -13,7 +13,7 @@ MAIL = {"mail": {"to": ["ops@example.com"], "server": "example.com", "sender": "
 def test_the_watcher_is_one_of_the_services(example, tmp_path):
     def is_wanted(**changes):
         adopted = example("lab") | {"as_found": ["services"], "vms": [], "validate": {}}
-        return system.is_wanted(load(adopted | changes), tmp_path)
+        return notifications.is_wanted(load(adopted | changes), tmp_path)
 
     assert not is_wanted()
     assert is_wanted(as_found=["sbd"])

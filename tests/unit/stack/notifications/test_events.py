@@ -10,11 +10,11 @@ import json
 from dataclasses import replace
 
 from kvmha.core import serialize
-from kvmha.notifications import lasting
-from kvmha.notifications.events import Memory
-from kvmha.notifications.look import Fencing, Look
-from kvmha.notifications.tracking import Tracker
-from kvmha.pacemaker import format_crm_mon as crm_mon
+from kvmha.stack.notifications import lasting
+from kvmha.stack.notifications.events import Memory
+from kvmha.stack.notifications.look import Fencing, Look
+from kvmha.stack.notifications.tracking import Tracker
+from kvmha.stack.pacemaker import format_crm_mon as crm_mon
 from tests.conftest import ROOT
 
 H1, H2, H3 = "ha-host1", "ha-host2", "ha-host3"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kvmha.pacemaker import system_archive as archive
+from kvmha.stack.pacemaker import archive
 
 VERSION = """<cib epoch="{epoch}" update-user="root" update-client="{client}" update-origin="a">
 <configuration><crm_config><cluster_property_set id="cib-bootstrap-options">

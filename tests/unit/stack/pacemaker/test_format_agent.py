@@ -9,7 +9,7 @@ import yaml
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.typed_values import Parameter
-from kvmha.pacemaker import format_agent as agent_metadata
+from kvmha.stack.pacemaker import format_agent
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/agents").iterdir())
@@ -19,7 +19,7 @@ CASES = sorted((ROOT / "tests/cases/agents").iterdir())
 def case(request):
     recorded = yaml.safe_load((request.param / "case.yaml").read_text())
     xml = (request.param / "metadata.xml").read_text()
-    return recorded, agent_metadata.parse(xml, fencing=recorded.get("fencing", False))
+    return recorded, format_agent.parse(xml, fencing=recorded.get("fencing", False))
 
 
 def told(parameter):
@@ -40,10 +40,8 @@ def test_parameters_are_read(case):
 def test_problems_are_all_found_at_once(case):
     recorded, metadata = case
     uses = [(f"vms[{i}]", use["params"]) for i, use in enumerate(recorded["resources"])]
-    problems = [
-        each for place, par in uses for each in agent_metadata.problems(metadata, par, place)
-    ]
-    problems += agent_metadata.unique_problems(metadata, uses)
+    problems = [each for place, par in uses for each in format_agent.problems(metadata, par, place)]
+    problems += format_agent.unique_problems(metadata, uses)
     assert [str(problem) for problem in problems] == recorded["problems"]
 
 
@@ -51,22 +49,20 @@ def test_short_timeouts_are_noted(case):
     recorded, metadata = case
     notes = []
     for index, use in enumerate(recorded["resources"]):
-        notes += agent_metadata.short_timeouts(metadata, use.get("ops", []), f"vms[{index}]")
+        notes += format_agent.short_timeouts(metadata, use.get("ops", []), f"vms[{index}]")
     assert notes == recorded.get("notes", [])
 
 
 def test_a_version_is_the_agents_own_where_it_has_one():
-    new = agent_metadata.parse(
-        '<resource-agent version="2"><version>1.1</version></resource-agent>'
-    )
-    old = agent_metadata.parse("<resource-agent><version> 1.0 </version></resource-agent>")
+    new = format_agent.parse('<resource-agent version="2"><version>1.1</version></resource-agent>')
+    old = format_agent.parse("<resource-agent><version> 1.0 </version></resource-agent>")
     assert (new.version, old.version) == ("2", "1.0")
 
 
 def test_an_agent_that_says_little_is_still_one():
-    bare = agent_metadata.parse("<resource-agent/>")
+    bare = format_agent.parse("<resource-agent/>")
     assert (bare.name, bare.version, bare.parameters, bare.actions) == ("", "", {}, ())
-    assert str(agent_metadata.problems(bare, {"a": "1"}, "r")[0]).startswith(
+    assert str(format_agent.problems(bare, {"a": "1"}, "r")[0]).startswith(
         "r.a: is not a parameter"
     )
 
@@ -82,7 +78,7 @@ def test_an_agent_that_says_little_is_still_one():
 )
 def test_what_is_no_metadata_is_refused(text, why):
     with pytest.raises(KvmhaError, match=why):
-        agent_metadata.parse(text)
+        format_agent.parse(text)
 
 
 def test_a_plugin_that_cannot_run_is_told_from_one_without_parameters():
@@ -100,9 +96,9 @@ def test_a_plugin_that_cannot_run_is_told_from_one_without_parameters():
   </actions>
 </resource-agent>"""
     with pytest.raises(KvmhaError, match="it cannot run here"):
-        agent_metadata.parse(broken, fencing=True)
+        format_agent.parse(broken, fencing=True)
     plain = broken.replace("\n<!-- no value -->\n", "\n<parameters/>\n")
-    assert agent_metadata.parse(plain, fencing=True).parameters == {}
+    assert format_agent.parse(plain, fencing=True).parameters == {}
 
 
 def test_no_file_of_the_host_gets_into_metadata():
@@ -111,4 +107,4 @@ def test_no_file_of_the_host_gets_into_metadata():
         "<resource-agent name='&x;'></resource-agent>"
     )
     with pytest.raises(KvmhaError, match="is not valid XML"):
-        agent_metadata.parse(evil)
+        format_agent.parse(evil)

@@ -4,12 +4,7 @@ from __future__ import annotations
 
 from kvmha.core import typed_values
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.options import (
-    FENCING_DEVICE,
-    META_ATTRIBUTES,
-    PROPERTIES,
-    UNKNOWN,
-)
+from kvmha.stack.pacemaker.options import FENCING_DEVICE, META_ATTRIBUTES, PROPERTIES, UNKNOWN
 from tests.support.check_all import check_all
 
 ALL = [PROPERTIES, META_ATTRIBUTES, FENCING_DEVICE]

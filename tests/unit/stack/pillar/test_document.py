@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.calls.system_node_calls import Minion
-from kvmha.pillar import load
-from kvmha.pillar.document import PillarDiffers, digest, own_document
-from kvmha.salt_adapter.master_pillar import own_pillar
+from kvmha.jobs.salt_adapter.master_pillar import own_pillar
+from kvmha.stack.node_calls import Minion
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.document import PillarDiffers, digest, own_document
 
 
 def test_own_pillar_a_document_or_its_digest(example):
@@ -65,7 +65,8 @@ def test_digest_does_not_depend_on_secrets_so_none_can_be_guessed():
 def test_a_node_with_an_old_pillar_reads_it_again(example, monkeypatch):
     document, refreshes = example("lab"), []
     monkeypatch.setattr(
-        "kvmha.pillar.system_salt.renew", lambda _opts, pillar, _: pillar.update(kvmha=document)
+        "kvmha.stack.pillar.system_salt.renew",
+        lambda _opts, pillar, _: pillar.update(kvmha=document),
     )
 
     def minion(wanted):

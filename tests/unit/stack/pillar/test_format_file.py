@@ -6,8 +6,8 @@ import pytest
 import yaml
 
 from kvmha.core.errors import Problem
-from kvmha.pillar import format_file as pillar_file
-from kvmha.pillar.numbers import reread
+from kvmha.stack.pillar import format_file as pillar_file
+from kvmha.stack.pillar.numbers import reread
 from tests.support.check_all import check_all
 
 TEXT = """\

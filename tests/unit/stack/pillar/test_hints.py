@@ -11,9 +11,9 @@ import re
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import doubts, load
-from kvmha.schema.places import places
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.places import places
+from kvmha.stack.pillar import doubts, load
 from tests.support.check_all import check_all
 from tests.unit.stack.pillar.test_loader import SHAPES
 

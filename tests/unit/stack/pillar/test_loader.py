@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 from salt.loader.context import LoaderContext
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pillar import load
 from tests.support.check_all import check_all
 from tests.support.junk import spoil
 

@@ -6,9 +6,9 @@ import pytest
 import yaml
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load
-from kvmha.pillar.validate import check
-from kvmha.spec.rules import RULES
+from kvmha.model.rules import RULES
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.validate import check
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 
@@ -35,7 +35,7 @@ def test_case_breaks_the_rule_of_its_name_alone(folder, example, changed):
     others = {name: rule for name, rule in RULES.items() if name != folder.name.partition("-")[0]}
     assert len(others) < len(RULES), "it names no rule"
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("kvmha.spec.rules.RULES", others)
+        patch.setattr("kvmha.model.rules.RULES", others)
         load(changed(example("three_node"), changes))
 
 

@@ -12,13 +12,13 @@ from lxml import etree
 
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.core.plan import Action
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.schema import Cib
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.pillar import load
-from kvmha.resources import desired as build
+from kvmha.model.cib import Cib
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cib.resources import Resource
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/cib").iterdir())
@@ -33,7 +33,7 @@ def case(request, pillar_of):
     text = observed.read_text() if observed.exists() else cib.EMPTY
     known = "fence_sbd" if 'type="fence_sbd"' in text else "external/sbd"
     agent, part = pillar.get("agent", known), pillar.get("part", "vms")
-    desired = build.build(spec, agent, part, pillar.get("secrets"))
+    desired = resources_desired.build(spec, agent, part, pillar.get("secrets"))
     return folder, text, desired
 
 
@@ -92,31 +92,31 @@ def test_parts_are_cumulative(example, name):
     """A later part adds to an earlier one and never takes anything back."""
     spec = load(example(name))
     text = cib.EMPTY
-    for part in build.PARTS:
-        text, changes, _ = cib_merge.edit(text, build.build(spec, "external/sbd", part))
+    for part in resources_desired.PARTS:
+        text, changes, _ = cib_merge.edit(text, resources_desired.build(spec, "external/sbd", part))
         assert {change.action for change in changes} <= {Action.CREATE}
-    whole, _, _ = cib_merge.edit(cib.EMPTY, build.build(spec, "external/sbd", "vms"))
+    whole, _, _ = cib_merge.edit(cib.EMPTY, resources_desired.build(spec, "external/sbd", "vms"))
     assert ids(text) == ids(whole)
 
 
 def test_dlm_comes_only_with_a_filesystem(example):
-    desired = build.build(load(example("minimal")), "external/sbd")
+    desired = resources_desired.build(load(example("minimal")), "external/sbd")
     assert [item.get("id") for item in desired.tree.find("resources")] == ["fencing-sbd"]
     assert option(desired, "no-quorum-policy") == "stop"
 
 
 def test_cluster_with_dlm_freezes_without_quorum(example):
-    desired = build.build(load(example("lab")), "external/sbd", "fencing")
+    desired = resources_desired.build(load(example("lab")), "external/sbd", "fencing")
     assert option(desired, "no-quorum-policy") == "freeze"
 
 
 def test_what_pillar_says_of_properties_wins(example, changed):
     spec = load(changed(example("lab"), {"cib": {"properties": {"stonith-timeout": "300s"}}}))
-    assert option(build.build(spec, "external/sbd"), "stonith-timeout") == "300s"
+    assert option(resources_desired.build(spec, "external/sbd"), "stonith-timeout") == "300s"
 
 
 def test_a_preference_is_weaker_than_staying(example):
-    desired = build.build(load(example("three_node")), "external/sbd")
+    desired = resources_desired.build(load(example("three_node")), "external/sbd")
     sticky = int(option(desired, "resource-stickiness"))
     scores = [int(item.get("score")) for item in locations(desired) if item.get("node")]
     assert scores == [100, 100, 90] and sticky > max(scores)
@@ -124,14 +124,14 @@ def test_a_preference_is_weaker_than_staying(example):
 
 def test_avoided_nodes_are_ruled_out(example, changed):
     spec = load(changed(example("lab"), {"vms[0].avoid": ["ha-host3"]}))
-    (constraint,) = locations(build.build(spec, "external/sbd"))
+    (constraint,) = locations(resources_desired.build(spec, "external/sbd"))
     attributes = {"rsc": "vm-web1", "node": "ha-host3", "score": "-INFINITY"}
     assert dict(constraint.attrib) == {"id": constraint.get("id"), **attributes}
 
 
 def test_unknown_part_is_refused_with_the_known_ones(example):
     with pytest.raises(KvmhaError, match="fencing, locking, filesystems, vms"):
-        build.build(load(example("lab")), "external/sbd", "disks")
+        resources_desired.build(load(example("lab")), "external/sbd", "disks")
 
 
 def test_all_taken_ids_are_told_at_once(example):
@@ -142,7 +142,7 @@ def test_all_taken_ids_are_told_at_once(example):
         'provider="heartbeat" type="Dummy"/></clone></resources>',
     )
     with pytest.raises(InvalidInput) as caught:
-        cib_merge.edit(text, build.build(load(example("lab")), "external/sbd"))
+        cib_merge.edit(text, resources_desired.build(load(example("lab")), "external/sbd"))
     assert [problem.code for problem in caught.value.problems] == [
         "CIB_CLONE_TAKEN",
         "CIB_ID_TAKEN",
@@ -156,7 +156,9 @@ def test_values_under_a_rule_are_not_the_value():
         '<nvpair id="n" name="no-quorum-policy" value="freeze"/></cluster_property_set>'
         "</crm_config>",
     )
-    desired = build.of_words(Cib(properties=(NvSet(values={"no-quorum-policy": "stop"}),)))
+    desired = resources_desired.of_words(
+        Cib(properties=(NvSet(values={"no-quorum-policy": "stop"}),))
+    )
     new, changes, _ = cib_merge.edit(text, desired)
     assert [change.text() for change in changes] == ["+ cib:property/no-quorum-policy = stop"]
     assert '<nvpair id="n" name="no-quorum-policy" value="freeze"/>' in new
@@ -167,27 +169,29 @@ def test_a_lone_primitive_of_ours_is_put_into_its_clone():
     text = cib.EMPTY.replace("<resources/>", f"<resources>{lone}</resources>")
     dlm = Resource(id="dlm", agent="ocf:pacemaker:controld")
     clone = Resource(id="dlm-clone", kind="clone", members=(dlm,))
-    new, changes, _ = cib_merge.edit(text, build.of_words(Cib(resources=(clone,))))
+    new, changes, _ = cib_merge.edit(text, resources_desired.of_words(Cib(resources=(clone,))))
     assert [change.address for change in changes] == ["cib:clone/dlm-clone"]
     assert parsed(new).find(".//clone/primitive").get("id") == "dlm"
 
 
 def test_names_that_are_no_xml_ids_get_one(example, changed):
     odd = NvSet(values={"odd name": "1", "odd-name": "2"})
-    new, _, _ = cib_merge.edit(cib.EMPTY, build.of_words(Cib(properties=(odd,))))
+    new, _, _ = cib_merge.edit(cib.EMPTY, resources_desired.of_words(Cib(properties=(odd,))))
     assert {"cib-bootstrap-options-odd-name", "cib-bootstrap-options-odd-name.2"} <= ids(new)
 
 
 @pytest.mark.parametrize("text", ["", "<a/>", "<cib/>", "not xml"])
 def test_what_is_no_cib_is_said_to_be_none(text):
     with pytest.raises(KvmhaError, match="CIB"):
-        cib_merge.edit(text, build.of_words(Cib()))
+        cib_merge.edit(text, resources_desired.of_words(Cib()))
 
 
 def test_a_vm_that_left_the_pillar_is_found(example, changed):
-    text, _, _ = cib_merge.edit(cib.EMPTY, build.build(load(example("three_node")), "external/sbd"))
+    text, _, _ = cib_merge.edit(
+        cib.EMPTY, resources_desired.build(load(example("three_node")), "external/sbd")
+    )
     fewer = load(changed(example("three_node"), {"vms[0]": None}))
-    _, changes, notes = cib_merge.edit(text, build.build(fewer, "external/sbd"))
+    _, changes, notes = cib_merge.edit(text, resources_desired.build(fewer, "external/sbd"))
     assert [change.address for change in changes] == [
         "cib:property/shutdown-escalation",
         "cib:constraint/location-uplink-br0@rsc-pattern",

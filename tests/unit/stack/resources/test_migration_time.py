@@ -9,19 +9,19 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import InvalidInput
 from kvmha.core.typed_values import duration_of
-from kvmha.drills import scenarios
-from kvmha.drills.expectations import Setting
-from kvmha.drills.system_master import _unlabelled
-from kvmha.host import system as host
-from kvmha.jobs import system_cluster_cib
-from kvmha.migration.offers import Offer
+from kvmha.jobs import cluster_cib
 from kvmha.observing.problems import gates
-from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import EMPTY, parse
-from kvmha.pillar import load
-from kvmha.resources import desired, migration_time
-from kvmha.vms.libvirt import desired_shutdown, system_selinux
-from kvmha.vms.libvirt.migration_default import obstacle
+from kvmha.operations.drills import scenarios
+from kvmha.operations.drills.expectations import Setting
+from kvmha.operations.drills.on_master import _unlabelled
+from kvmha.stack.host import host
+from kvmha.stack.migration.offers import Offer
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pacemaker.cib.document import EMPTY, parse
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired, migration_time
+from kvmha.stack.vms.libvirt import desired_shutdown, selinux
+from kvmha.stack.vms.libvirt.migration_default import obstacle
 
 GFS2 = {"storage.filesystems[0].type": "gfs2"}
 LABEL = {"model": "selinux", "type": "static", "label": "system_u:system_r:svirt_t:s0:c1,c2"}
@@ -101,15 +101,15 @@ def test_a_vm_that_may_be_unable_stays_valid_and_restarts(spec, keys):
 @pytest.fixture
 def cib_on_gfs2(spec, tmp_path, monkeypatch):
     """Return the CIB that a node wants. A file stands in for SELinux, and a folder for GFS2."""
-    monkeypatch.setattr(system_selinux, "ENFORCE", tmp_path / "enforce")
+    monkeypatch.setattr(selinux, "ENFORCE", tmp_path / "enforce")
     monkeypatch.setattr(host, "CIB", tmp_path / "cib.xml")
-    monkeypatch.setattr(system_cluster_cib, "agent_types", lambda _: None)
+    monkeypatch.setattr(cluster_cib, "agent_types", lambda _: None)
     (tmp_path / "enforce").write_text("1")
 
     def cib(keys):
         cluster = spec(GFS2 | {"storage.filesystems[0].mount": str(tmp_path)} | keys)
         grains = {"os_family": "Debian", "os": "Debian", "osmajorrelease": 13, "osrelease": "13"}
-        return merge.merge(EMPTY, system_cluster_cib.of_cluster({}, grains, cluster, "vms")).text
+        return merge.merge(EMPTY, cluster_cib.of_cluster({}, grains, cluster, "vms")).text
 
     return cib
 

@@ -5,15 +5,15 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.migration import joining
-from kvmha.migration.offers import Fit, Offer
 from kvmha.observing.problems import capacity
-from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.pillar import load
-from kvmha.resources import desired
-from kvmha.vms.domain.desired import build
-from kvmha.vms.domain.needs import needs
+from kvmha.operations.vm.migration import joining
+from kvmha.stack.migration.offers import Fit, Offer
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pacemaker.cib.document import EMPTY
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.vms.domain.desired import build
+from kvmha.stack.vms.domain.needs import needs
 
 PIN = {"pinned_to": "ha-host1"}
 

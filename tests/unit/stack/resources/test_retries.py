@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import retries
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import retries
 from tests.conftest import ROOT
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]

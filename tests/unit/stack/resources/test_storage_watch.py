@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.config_backup import older_cib
-from kvmha.pacemaker.cib import document, merge, versions
-from kvmha.pillar import load
-from kvmha.resources.agents import switch
-from kvmha.resources.desired import build
-from kvmha.resources.storage_watch import Watched, needed_by, watched
-from kvmha.spec import timeouts
+from kvmha.model import timeouts
+from kvmha.operations.cluster.config_backup import older_cib
+from kvmha.stack.pacemaker.cib import document, merge, versions
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.agents import switch
+from kvmha.stack.resources.desired import build
+from kvmha.stack.resources.storage_watch import Watched, needed_by, watched
 from tests.conftest import ROOT
 from tests.pieces.pillars import DISK, DISK_OF, on_storage, xfs_on_a_volume
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.storage import system_dlm as dlm
+from kvmha.stack.storage import dlm
 
 FOLDER = "usr/lib/x86_64-linux-gnu"
 

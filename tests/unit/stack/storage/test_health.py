@@ -10,15 +10,16 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.fencing import system_sbd as sbd
-from kvmha.monitoring import system as monitoring
-from kvmha.monitoring.desired import MetricsSettings
-from kvmha.observing.facts import system_incidents
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
 from kvmha.observing.problems.checks import status
-from kvmha.storage import system_answers, system_health
-from kvmha.storage.format_health import Paths
+from kvmha.observing.readers import incidents
+from kvmha.stack.fencing import sbd
+from kvmha.stack.monitoring.desired import MetricsSettings
+from kvmha.stack.storage import answers as storage_answers
+from kvmha.stack.storage import health
+from kvmha.stack.storage.format_health import Paths
+from kvmha.unattended import metrics
 from tests.support.observed import look_at, snapshot_from
 from tests.support.seen import SBD, lines
 
@@ -58,9 +59,9 @@ def host(tmp_path, monkeypatch):
     (tmp_path / "power-cut/db1").write_text("")
     (tmp_path / "failed-migration").mkdir()
     (tmp_path / "failed-migration/db1").write_text("1798259200\n")
-    monkeypatch.setattr(system_health, "BLOCK", tmp_path)
-    monkeypatch.setattr(system_health, "UNREACHABLE", tmp_path / "unreachable")
-    monkeypatch.setattr(system_incidents, "RECORDS", tmp_path)
+    monkeypatch.setattr(health, "BLOCK", tmp_path)
+    monkeypatch.setattr(health, "UNREACHABLE", tmp_path / "unreachable")
+    monkeypatch.setattr(incidents, "RECORDS", tmp_path)
     return tmp_path
 
 
@@ -79,7 +80,7 @@ def test_a_light_look_sees_unreachable_storage_and_that_is_a_problem(host, spec,
 
 def test_damage_is_not_called_unreachable_and_names_the_command(host, spec, healthy):
     (host / "unreachable").write_text("damaged fs-vmstore 35\n")
-    healthy["ha-host1"]["unreachable"] = to_dict(system_health.unreachable())
+    healthy["ha-host1"]["unreachable"] = to_dict(health.unreachable())
     result = judged(spec, healthy)
     assert result.problem_codes == ("FILESYSTEM_DAMAGED",)
     assert "salt-run kvmha.check_filesystem vmstore test=True" in result.problems[0]
@@ -87,9 +88,9 @@ def test_damage_is_not_called_unreachable_and_names_the_command(host, spec, heal
 
 def test_a_host_without_storage_watch_and_multipath_has_nothing_to_tell(host, monkeypatch):
     (host / "unreachable").unlink()
-    monkeypatch.setattr(system_health, "BLOCK", host / "power-cut")
+    monkeypatch.setattr(health, "BLOCK", host / "power-cut")
     runner = Runner()
-    assert (system_health.unreachable(), system_health.paths(runner, 5)) == ({}, {})
+    assert (health.unreachable(), health.paths(runner, 5)) == ({}, {})
     assert runner.started == 0
 
 
@@ -107,7 +108,7 @@ def test_a_data_map_that_does_not_queue_is_a_note(host, spec, healthy, features,
     runner, data = Host(), spec.storage.filesystems[0].device
     runner.features = features
     for node in healthy.values():
-        node["paths"] = to_dict(system_health.paths(runner, 5))
+        node["paths"] = to_dict(health.paths(runner, 5))
         for number, path in enumerate([data, *spec.fencing.disks]):
             node["disks"][path] = node["disks"][path] | {"wwid": f"3600{number}"}
     result = judged(spec, healthy)
@@ -137,22 +138,22 @@ def test_a_filesystem_that_runs_full_closes_no_gate(spec, healthy, share, is_not
 
 
 def test_the_used_share_is_that_of_df(spec, monkeypatch):
-    monkeypatch.setattr(system_answers, "require", lambda *_: None)
+    monkeypatch.setattr(storage_answers, "require", lambda *_: None)
     (filesystem,) = spec.storage.filesystems
-    assert system_health.used(filesystem, 5) is None
+    assert health.used(filesystem, 5) is None
     percent = subprocess.check_output(["df", "--output=pcent", "/"], text=True).split()[1]
-    share = system_health.used(replace(filesystem, mount="/"), 5)
+    share = health.used(replace(filesystem, mount="/"), 5)
     assert share == pytest.approx(int(percent.rstrip("%")) / 100, abs=0.02)
 
 
 def test_metrics_are_written_while_a_disk_hangs(host, spec, monkeypatch):
     released = threading.Event()
     monkeypatch.setattr(sbd, "read_disk", lambda _path: released.wait(600))
-    monkeypatch.setattr(monitoring, "DISK_SECONDS", 5)
-    monkeypatch.setattr(monitoring.usage, "of_host", lambda _: {})
-    observed = monitoring.observe(Host(), spec, SETTINGS)
+    monkeypatch.setattr(metrics, "DISK_SECONDS", 5)
+    monkeypatch.setattr(metrics.usage, "of_host", lambda _: {})
+    observed = metrics.observe(Host(), spec, SETTINGS)
     released.set()
-    text = monitoring.render(spec, replace(observed, used={"/srv/vmstore": 0.93}))
+    text = metrics.render(spec, replace(observed, used={"/srv/vmstore": 0.93}))
     assert {
         f'kvmha_sbd_device_ok{{cluster="alpha",device="{SBD}"}} 0',
         'kvmha_storage_unreachable_seconds{cluster="alpha",storage="fs-vmstore",state="lost"} 35',

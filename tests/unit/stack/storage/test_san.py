@@ -13,18 +13,18 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError, Refused, texts
-from kvmha.deployment import preflight
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
+from kvmha.model.devices import devices
 from kvmha.observing.problems import disks
-from kvmha.pillar import load
-from kvmha.pillar.warnings import warnings
-from kvmha.spec.devices import devices
-from kvmha.storage.iscsi import desired as iscsi
-from kvmha.storage.iscsi import format as iscsi_record
-from kvmha.storage.multipath import format as multipath_conf
-from kvmha.storage.multipath.blacklist import DiskPath
-from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden
+from kvmha.operations.deployment import preflight
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.warnings import warnings
+from kvmha.stack.storage.iscsi import desired as iscsi
+from kvmha.stack.storage.iscsi import format as iscsi_format
+from kvmha.stack.storage.multipath import format as multipath_format
+from kvmha.stack.storage.multipath.blacklist import DiskPath
+from kvmha.stack.storage.multipath.desired import FILE, desired_conf, unhidden
 from tests.conftest import ROOT
 from tests.support.healthy_cluster import facts  # noqa: F401 - fixture
 from tests.support.seen import hosts
@@ -67,9 +67,9 @@ def observed(folder, desired):
     recorded = yaml.safe_load((folder / "observed.yaml").read_text()) or {}
     records = {}
     for where, state in (recorded.get("records") or {}).items():
-        text = RECORD if state == "fresh" else iscsi_record.edit(RECORD, desired)
+        text = RECORD if state == "fresh" else iscsi_format.edit(RECORD, desired)
         if isinstance(state, dict):
-            text = iscsi_record.edit(text, state)
+            text = iscsi_format.edit(text, state)
         records[path(where)] = {f"/etc/iscsi/nodes/{where}": text}
     sessions = frozenset(map(path, recorded.get("sessions") or ()))
     return iscsi.Observed(recorded.get("initiator"), records, sessions)
@@ -141,13 +141,13 @@ def test_multipath_case_gives_its_plan_and_file(folder, example, changed):
     wanted = desired_conf(load(changed(example("iscsi"), change_of(folder))))
     before = (folder / "before.conf").read_text()
     desired = unhidden(wanted, {FILE: before}, {})
-    lines = "\n".join(change.text() for change in multipath_conf.diff(before, desired))
+    lines = "\n".join(change.text() for change in multipath_format.diff(before, desired))
     assert lines == (folder / "plan.txt").read_text().strip()
-    after = multipath_conf.edit(before, desired)
+    after = multipath_format.edit(before, desired)
     assert after == (folder / "after.conf").read_text()
     desired = unhidden(wanted, {FILE: after}, {})
-    assert multipath_conf.diff(after, desired) == ()
-    assert multipath_conf.edit(after, desired) == after
+    assert multipath_format.diff(after, desired) == ()
+    assert multipath_format.edit(after, desired) == after
 
 
 @pytest.mark.parametrize(

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
 from kvmha.observing.problems import storage as problems_storage
 from kvmha.observing.problems.status import combined
-from kvmha.pillar import load
-from kvmha.resources.shorthands import shorthand
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.shorthands import shorthand
 from tests.support.observed import snapshot_from
 
 NODES = ["ha-host1", "ha-host2", "ha-host3"]

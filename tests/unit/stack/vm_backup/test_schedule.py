@@ -13,30 +13,31 @@ from unittest.mock import Mock
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
-from kvmha.host import system as host
-from kvmha.monitoring import system as monitoring
+from kvmha.model.cluster import xml_path
 from kvmha.observing.facts.aspects import Crm
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import backups as problems_backups
 from kvmha.observing.problems.checks import problems
 from kvmha.observing.problems.status import combined
 from kvmha.observing.views import metrics, text
-from kvmha.pillar import load
-from kvmha.spec.cluster import xml_path
-from kvmha.storage import system_answers
-from kvmha.vm_backup import schedule, system_due, system_install, system_probe, system_timer
-from kvmha.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
-from kvmha.vm_backup.store import system as system_store
-from kvmha.vm_backup.system_install import apply, plan
-from kvmha.vm_backup.take import system_stopped
-from kvmha.vms import system_backup_state
-from kvmha.vms.domain.desired import Observed, desired_xml
-from kvmha.vms.system_lock import holder, vm_lock
-from kvmha.vms.tasks.system import Cancelled, running
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
+from kvmha.stack.vm_backup import backup_timer, probe, schedule
+from kvmha.stack.vm_backup.backup_timer import apply, plan
+from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.take import stopped
+from kvmha.stack.vms import backup_state
+from kvmha.stack.vms.domain.desired import Observed, desired_xml
+from kvmha.stack.vms.lock import holder, vm_lock
+from kvmha.stack.vms.tasks.tasks import Cancelled, running
+from kvmha.unattended import backup_schedule, backups_due
+from kvmha.unattended import metrics as unattended_metrics
 from tests.support.observed import observed
 
 SETTINGS = {"directory": "/mnt/nas", "every": "1d", "hour": 22, "prove_every": "7d"}
@@ -117,7 +118,7 @@ def test_a_failed_or_overdue_run_is_a_problem_and_a_metric(cluster):
     assert schedule.overdue(cluster, "off1", History(), at(22, 0), since) == [BACKUP]
     assert "ap1 2 h ago never" in " ".join(text.text(status).split())
     seen = metrics.Observed("ha-host1", backups=histories, backups_since=since, time=now)
-    lines = monitoring.render(cluster, seen).replace('cluster="gamma",', "").splitlines()
+    lines = unattended_metrics.render(cluster, seen).replace('cluster="gamma",', "").splitlines()
     assert {
         f'kvmha_backup_timestamp_seconds{{vm="ap1",kind="backup"}} {at(19, 22):.0f}',
         'kvmha_backup_failed{vm="ap1",kind="proof"} 1',
@@ -129,18 +130,17 @@ def test_a_failed_or_overdue_run_is_a_problem_and_a_metric(cluster):
 
 def test_a_node_reads_histories_and_jobs_from_the_folders(cluster, tmp_path, monkeypatch):
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {}})
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(answers, "before_reading", lambda *_: None)
     (tmp_path / "db1/.backup").mkdir(parents=True)
     (tmp_path / "db1/.backups.json").write_text("{")
     assert (
-        "db1/.backups.json is damaged"
-        in system_backup_state.histories(cluster)["db1"].backups.last.error
+        "db1/.backups.json is damaged" in backup_state.histories(cluster)["db1"].backups.last.error
     )
     with (
         vm_lock(f"{tmp_path}/off1", "a restore on ha-host1"),
         vm_lock(f"{tmp_path}/other1", "a backup on ha-host2"),
     ):
-        jobs = system_backup_state.jobs(cluster, "ha-host1", ["ap1", "db1"])
+        jobs = backup_state.jobs(cluster, "ha-host1", ["ap1", "db1"])
     assert jobs == {"db1": "an interrupted backup or clone", "off1": "a restore on ha-host1"}
 
 
@@ -189,10 +189,10 @@ def here(document, changed, tmp_path, monkeypatch):
     places = {"ap1": ["ha-host1"], "db1": ["ha-host1"], "off1": [], "other1": ["ha-host2"]}
     resources = [{"id": f"vm-{vm}", "active": bool(on), "nodes": on} for vm, on in places.items()]
     status = {"running": True, "quorate": True, "resources": resources}
-    monkeypatch.setattr(system_due.pacemaker, "status", lambda _: status)
-    monkeypatch.setattr(system_due, "of_crm_mon", lambda _: Crm(online=("ha-host1",)))
+    monkeypatch.setattr(backups_due.pacemaker, "status", lambda _: status)
+    monkeypatch.setattr(backups_due, "of_crm_mon", lambda _: Crm(online=("ha-host1",)))
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {}})
-    monkeypatch.setattr(system_timer, "POLL_SECONDS", 0.01)
+    monkeypatch.setattr(backup_schedule, "POLL_SECONDS", 0.01)
     for name in (*places, "nas"):
         (tmp_path / name).mkdir()
     settings = {"directory": f"{tmp_path}/nas", "every": "1d"}
@@ -205,15 +205,15 @@ def here(document, changed, tmp_path, monkeypatch):
 def test_a_node_takes_its_vms_and_the_leader_the_stopped_ones(
     here, monkeypatch, tmp_path, node, expected
 ):
-    system_store.record_attempt(here.cluster, here.vm("ap1"), BACKUP, Attempt(1e9))
+    store.record_attempt(here.cluster, here.vm("ap1"), BACKUP, Attempt(1e9))
 
     def fail(*_, has_slot):
         with (tmp_path / "log").open("a") as log:
             print(has_slot and holder(f"{tmp_path}/backup@1"), file=log)
         raise KvmhaError("the NAS is full")
 
-    monkeypatch.setattr(system_timer, "back_up", fail)
-    system_timer.Dispatcher(lambda: replace(here, node=node), tmp_path).run()
+    monkeypatch.setattr(backup_schedule, "back_up", fail)
+    backup_schedule.Dispatcher(lambda: replace(here, node=node), tmp_path).run()
     assert (tmp_path / "log").read_text().splitlines() == [f"a backup of {vm}" for vm in expected]
     assert not [*tmp_path.glob(".waiting*"), *tmp_path.glob("nas/.*")]
 
@@ -225,23 +225,23 @@ def test_a_killed_backup_has_failed_and_a_cancelled_one_rests(here, monkeypatch,
                 os.kill(os.getpid(), signal.SIGKILL)
             raise Cancelled("for a move")
 
-    monkeypatch.setattr(system_timer, "back_up", end)
-    system_timer.Dispatcher(lambda: here, tmp_path).run()
-    past = [system_store.history(here.cluster, vm).backups for vm in here.cluster.vms[:2]]
+    monkeypatch.setattr(backup_schedule, "back_up", end)
+    backup_schedule.Dispatcher(lambda: here, tmp_path).run()
+    past = [store.history(here.cluster, vm).backups for vm in here.cluster.vms[:2]]
     assert [it.failures for it in past] == [0, 1] and "has died" in past[1].last.error
-    assert system_due.runs(here, ()) == []
+    assert backups_due.runs(here, ()) == []
     monkeypatch.setattr(time, "time", Mock(return_value=time.time() + 901))
-    assert len(system_due.runs(here, ())) == 3
+    assert len(backups_due.runs(here, ())) == 3
 
 
 def test_overdue_counts_from_the_first_schedule_and_failures_end_with_it(here):
     spec, vm, later = here.cluster, here.vm("ap1"), time.time() + 3 * 86_400
-    system_due.runs(here, ())
-    assert schedule.overdue(spec, "ap1", system_store.history(spec, vm), later, later) == [BACKUP]
-    system_store.record_attempt(spec, vm, BACKUP, Attempt(later, error="full"))
+    backups_due.runs(here, ())
+    assert schedule.overdue(spec, "ap1", store.history(spec, vm), later, later) == [BACKUP]
+    store.record_attempt(spec, vm, BACKUP, Attempt(later, error="full"))
     spec = replace(spec, vm_backups=replace(spec.vm_backups, exclude=("ap1",)))
-    system_due.runs(replace(here, cluster=spec), ())
-    assert system_store.history(spec, vm) == History()
+    backups_due.runs(replace(here, cluster=spec), ())
+    assert store.history(spec, vm) == History()
 
 
 @pytest.mark.parametrize(
@@ -253,38 +253,40 @@ def test_overdue_counts_from_the_first_schedule_and_failures_end_with_it(here):
     ],
 )
 def test_the_probe_of_a_standin_nas(here, monkeypatch, tmp_path, fault, words):
-    monkeypatch.setattr(system_probe, "_SECONDS", 0.1 if callable(fault) else 60)
-    monkeypatch.setattr(system_probe.files, "make_folder", Mock(side_effect=fault))
-    error = system_probe.probe(here, tmp_path)
+    monkeypatch.setattr(probe, "_SECONDS", 0.1 if callable(fault) else 60)
+    monkeypatch.setattr(probe.files, "make_folder", Mock(side_effect=fault))
+    error = probe.probe(here, tmp_path)
     assert words in error and bool(error) == bool(words)
 
 
 def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, tmp_path):
-    monkeypatch.setattr(system_install.timer, "plan", lambda *_: system_install.Plan())
+    monkeypatch.setattr(backup_timer.timer, "plan", lambda *_: backup_timer.Plan())
     (tmp_path / "nas").rmdir()
     words = f"cannot write backups: {tmp_path}/nas does not exist"
     assert plan(here, {}, tmp_path).advice == (f"ha-host1 {words}",)
-    assert not system_backup_state.directory_error(tmp_path), "that pillar is not deployed"
-    system_timer.Dispatcher(lambda: here, tmp_path).run()
-    error = system_backup_state.directory_error(tmp_path)
+    assert not backup_state.directory_error(tmp_path), "that pillar is not deployed"
+    backup_schedule.Dispatcher(lambda: here, tmp_path).run()
+    error = backup_state.directory_error(tmp_path)
     node = observed("ha-host1", backups_error=error)
     (problem,) = problems(here.cluster, combined(here.cluster, Snapshot(0, (node,))), ["backups"])
     assert (problem.code, problem.message) == ("BACKUP_DIRECTORY_UNUSABLE", words)
     seen = metrics.Observed("ha-host1", backups_error=error)
-    assert 'kvmha_backup_directory_ok{cluster="gamma"} 0' in monitoring.render(here.cluster, seen)
+    assert 'kvmha_backup_directory_ok{cluster="gamma"} 0' in unattended_metrics.render(
+        here.cluster, seen
+    )
     (tmp_path / "nas").mkdir()
     todo = plan(here, {}, tmp_path)
     assert not todo.advice
-    assert system_backup_state.directory_error(tmp_path)
-    monkeypatch.setattr(system_install.timer, "apply", Mock())
+    assert backup_state.directory_error(tmp_path)
+    monkeypatch.setattr(backup_timer.timer, "apply", Mock())
     apply(here, {}, todo, tmp_path)
-    assert not system_backup_state.directory_error(tmp_path)
+    assert not backup_state.directory_error(tmp_path)
 
 
 def test_without_backups_the_timer_costs_no_program_and_is_removed(example, tmp_path):
     here = NodeContext(Runner(), load(example("three_node")), "ha-host1")
     assert not plan(here, {}, tmp_path)
-    config = Path(f"{tmp_path}{system_timer.TIMER.config}")
+    config = Path(f"{tmp_path}{backup_schedule.TIMER.config}")
     config.parent.mkdir(parents=True)
     config.touch()
     assert plan(here, {}, tmp_path).text().startswith("- file:/etc/kvmha/vm-backups")
@@ -300,4 +302,4 @@ def test_the_volume_of_a_stopped_vm_is_not_opened(document, changed, tmp_path):
     path.parent.mkdir()
     path.write_text(desired_xml(cluster, cluster.vms[0], Observed()))
     with pytest.raises(KvmhaError, match="disk vda of ap1 is a volume"):
-        system_stopped.xml(cluster, cluster.vms[0])
+        stopped.xml(cluster, cluster.vms[0])

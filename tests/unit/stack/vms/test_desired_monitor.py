@@ -8,13 +8,12 @@ import pytest
 import yaml
 
 from kvmha.core.plan import Action
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load
-from kvmha.resources import desired as cib_build
-from kvmha.resources import vm_monitor
-from kvmha.vms import desired_monitor as guest_monitor
-from kvmha.vms.domain import desired as domain
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired, vm_monitor
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain import desired as domain
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/guest_monitor").iterdir())
@@ -34,35 +33,35 @@ def monitored(example, changed):
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_program_is_the_recorded_one(case, spec):
     cluster = spec(yaml.safe_load((case / "monitor.yaml").read_text()))
-    assert guest_monitor.script(cluster, cluster.vms[0]) == (case / "monitor").read_text()
+    assert desired_monitor.script(cluster, cluster.vms[0]) == (case / "monitor").read_text()
 
 
 def test_plan_tells_what_is_asked_and_then_nothing(spec):
     cluster = spec({"serial": {"max_age": "45s"}, "tcp": {"host": "192.168.56.20", "port": 22}})
     vm = cluster.vms[0]
-    (change,) = guest_monitor.changes(cluster, vm, None)
+    (change,) = desired_monitor.changes(cluster, vm, None)
     line = "+ domain:web1:monitor = serial output within 45s; tcp 192.168.56.20:22"
     assert change.text() == line
-    text = guest_monitor.script(cluster, vm)
-    assert guest_monitor.changes(cluster, vm, text) == []
-    (change,) = guest_monitor.changes(cluster, vm, text + "# by hand\n")
+    text = desired_monitor.script(cluster, vm)
+    assert desired_monitor.changes(cluster, vm, text) == []
+    (change,) = desired_monitor.changes(cluster, vm, text + "# by hand\n")
     assert change.action is Action.UPDATE
 
 
 def test_program_stays_when_it_is_no_longer_wanted(spec):
     """The cluster runs it until its CIB says otherwise, and would take its absence for a hang."""
     cluster = spec(None)
-    assert guest_monitor.changes(cluster, cluster.vms[0], "#!/bin/bash\n") == []
+    assert desired_monitor.changes(cluster, cluster.vms[0], "#!/bin/bash\n") == []
     with pytest.raises(ValueError, match="web1 has no monitor"):
-        guest_monitor.script(cluster, cluster.vms[0])
+        desired_monitor.script(cluster, cluster.vms[0])
 
 
 def test_cluster_runs_it_while_it_is_wanted(spec):
-    whole = cib_build.build(spec({"serial": {}}), "external/sbd")
+    whole = desired.build(spec({"serial": {}}), "external/sbd")
     text, _, _ = cib_merge.edit(cib.EMPTY, whole)
     assert 'name="monitor_scripts" value="/srv/vmstore/web1/monitor"' in text
     assert cib_merge.edit(text, whole)[1] == ()
-    text, changes, _ = cib_merge.edit(text, cib_build.build(spec(None), "external/sbd"))
+    text, changes, _ = cib_merge.edit(text, desired.build(spec(None), "external/sbd"))
     assert [change.action for change in changes] == [Action.DELETE]
     assert "monitor_scripts" not in text
 
@@ -76,7 +75,7 @@ def test_another_program_is_another_plan(spec):
     cluster = spec({"serial": {}})
     digests = {
         domain.plan(cluster, cluster.vms[0], domain.Observed(mounted="ocfs2", monitor=text)).digest
-        for text in (None, "#!/bin/bash\n", guest_monitor.script(cluster, cluster.vms[0]))
+        for text in (None, "#!/bin/bash\n", desired_monitor.script(cluster, cluster.vms[0]))
     }
     assert len(digests) == 3
 

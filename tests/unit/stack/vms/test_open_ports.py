@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.pillar import load
-from kvmha.vms.open_ports import open_ports
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.open_ports import open_ports
 
 ANY = "0.0.0.0"
 

@@ -8,16 +8,16 @@ from types import SimpleNamespace
 
 import pytest
 
-from kvmha.command import system_poweroff as command
-from kvmha.command.system_cluster import obstacle
-from kvmha.command.system_main import main
 from kvmha.core.runner import Runner
-from kvmha.notifications.desired import WATCHER
-from kvmha.pacemaker import system_poweroff as poweroff
-from kvmha.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
-from kvmha.pacemaker.system_poweroff import Request
-from kvmha.resources.agents import retry
-from kvmha.vms.tasks import system as tasks
+from kvmha.stack.notifications.desired import WATCHER
+from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
+from kvmha.stack.resources.agents import retry
+from kvmha.stack.vms.tasks import tasks
+from kvmha.unattended import poweroff_request
+from kvmha.unattended.command import poweroff as command
+from kvmha.unattended.command.cluster import obstacle
+from kvmha.unattended.command.main import main
+from kvmha.unattended.poweroff_request import Request
 from tests.support.small_tmpfs import fill, tmpfs
 from tests.support.standin_power import StandinHost
 
@@ -33,8 +33,8 @@ def test_nothing_happens_by_accident(words, tmp_path):
     with pytest.raises(SystemExit, match="2"):
         main(["poweroff", *words.split()], host, tmp_path)
     assert main(["poweroff", "--within=5min", "--test"], host, tmp_path) == 0
-    assert main([poweroff.OWN_PART], host, tmp_path) == 0
-    assert not host.calls and not poweroff.accepted(tmp_path)
+    assert main([poweroff_request.OWN_PART], host, tmp_path) == 0
+    assert not host.calls and not poweroff_request.accepted(tmp_path)
 
 
 def test_a_second_command_can_only_shorten_the_time(tmp_path, monkeypatch):
@@ -42,7 +42,7 @@ def test_a_second_command_can_only_shorten_the_time(tmp_path, monkeypatch):
     monkeypatch.setattr(command.outbox, "post", lambda kind, *_, **__: posted.append(kind))
     for within, seconds in (("5min", 300), ("1h", 300), ("2min", 120)):
         assert main(["poweroff", "--within", within, "--yes"], host, tmp_path) == 0
-        request = poweroff.accepted(tmp_path)
+        request = poweroff_request.accepted(tmp_path)
         assert request.deadline - request.began == seconds
     assert (host.count("systemd-run"), posted) == (1, ["powering_off"])
 
@@ -52,8 +52,8 @@ def test_a_request_from_before_the_boot_or_past_its_time_is_withdrawn(since_boot
     now, host, deleted = int(time.time()), StandinHost(), []
     request = Request(now - 1, now - 2) if since_boot else Request(now + 300, 1)
     host.effects["attrd_updater --name=standby --node=a --delete"] = lambda: deleted.append("a")
-    poweroff.follow(host, tmp_path, "a", {"nodes": {"a": {POWEROFF: str(request)}}})
-    assert deleted and not host.calls and not poweroff.accepted(tmp_path)
+    poweroff_request.follow(host, tmp_path, "a", {"nodes": {"a": {POWEROFF: str(request)}}})
+    assert deleted and not host.calls and not poweroff_request.accepted(tmp_path)
 
 
 @pytest.fixture
@@ -62,7 +62,7 @@ def clock(monkeypatch):
     clock = SimpleNamespace(pauses=[1000.0], step=0, CLOCK_BOOTTIME=None)
     clock.time = lambda: sum(clock.pauses) + clock.step
     clock.clock_gettime = lambda _: sum(clock.pauses)
-    for module in (command, poweroff):
+    for module in (command, poweroff_request):
         monkeypatch.setattr(module, "time", clock)
     return clock
 
@@ -82,7 +82,7 @@ def play(tmp_path, monkeypatch, clock):
         def guests():
             return [] if guest_ends_at in first else [("db1", 4711)]
 
-        request = poweroff.accepted(tmp_path) or Request(1300, 1000)
+        request = poweroff_request.accepted(tmp_path) or Request(1300, 1000)
         command.Shutdown(host, tmp_path, "a", request, guests).run()
         assert (tmp_path / "leaving").read_text() == "for the power-off"
         return first
@@ -102,20 +102,20 @@ def test_a_slow_guest_loses_its_power_in_time(play):
 def test_a_step_of_the_clock_does_not_change_the_timetable(play, clock, tmp_path, step):
     command.begin(StandinHost(), tmp_path, "a", 300)
     clock.step = step
-    poweroff.follow(StandinHost(), tmp_path, "a", {"nodes": {"a": {POWEROFF: "1000-1300"}}})
+    poweroff_request.follow(StandinHost(), tmp_path, "a", {"nodes": {"a": {POWEROFF: "1000-1300"}}})
     assert play(TERM) == {ASK: 0, TERM: 180, STOP: 180, ORDERLY: 180, FORCE: 295}
 
 
 def test_a_full_run_does_not_prevent_it(tmp_path, monkeypatch):
-    monkeypatch.setattr(poweroff.log, "propagate", False)
+    monkeypatch.setattr(poweroff_request.log, "propagate", False)
     host = StandinHost()
     host.effects["systemd-run"] = lambda: (host.calls.clear(), Runner().run(["false"]))
     with tmpfs(tmp_path / "run") as folder:
         fill(folder)
         assert main(["poweroff", "--within=5min", "--yes"], host, tmp_path) == 0
-        assert poweroff.accepted(tmp_path).applies()
+        assert poweroff_request.accepted(tmp_path).applies()
         assert (folder / "kvmha/powering-off").exists()
-    assert host.calls[0].endswith(f"kvmha {poweroff.OWN_PART}")
+    assert host.calls[0].endswith(f"kvmha {poweroff_request.OWN_PART}")
 
 
 def test_a_broken_pacemaker_does_not_hold_up_the_timetable(play, monkeypatch):

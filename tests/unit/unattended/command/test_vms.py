@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
-from kvmha.command import system_vms
 from kvmha.core.runner import Runner
+from kvmha.unattended.command import vms
 
 
 def test_only_a_vm_that_is_known_to_run_is_called_running(monkeypatch):
@@ -16,9 +16,9 @@ def test_only_a_vm_that_is_known_to_run_is_called_running(monkeypatch):
     status = {"resources": resources, "quorate": True, "failures": []}
     states = {"a": "running", "b": "paused"}
     domains = {vm: SimpleNamespace(state=state, active=True) for vm, state in states.items()}
-    monkeypatch.setattr(system_vms, "require_status", lambda _: status)
-    monkeypatch.setattr(system_vms, "_configs", lambda _: hosts)
-    monkeypatch.setattr(system_vms, "obstacle", lambda *_: "")
-    monkeypatch.setattr(system_vms.Libvirt, "domains", lambda _: domains)
-    rows = system_vms.listing(Runner(), "here")[1:]
+    monkeypatch.setattr(vms, "require_status", lambda _: status)
+    monkeypatch.setattr(vms, "_configs", lambda _: hosts)
+    monkeypatch.setattr(vms, "obstacle", lambda *_: "")
+    monkeypatch.setattr(vms.Libvirt, "domains", lambda _: domains)
+    rows = vms.listing(Runner(), "here")[1:]
     assert [row.split()[1] for row in rows] == ["running", "paused", "started"]

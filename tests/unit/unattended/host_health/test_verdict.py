@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.agents.state import SICK
-from kvmha.host_health.verdict import Fault, Verdict
+from kvmha.stack.agents.state import SICK
+from kvmha.stack.host_health.verdict import Fault, Verdict
 from tests.cluster.daemon_matrix import table
 from tests.conftest import ROOT
 

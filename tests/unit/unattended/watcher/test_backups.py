@@ -11,12 +11,11 @@ import pytest
 
 from kvmha.core import files, records
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.notifications import system_backups
-from kvmha.notifications import system_watcher as watcher
-from kvmha.storage import system_answers
-from kvmha.vm_backup import desired
-from kvmha.vm_backup.format_records import BACKUP, HISTORY, Attempt, History
+from kvmha.stack.host import host
+from kvmha.stack.storage import answers
+from kvmha.stack.vm_backup import desired
+from kvmha.stack.vm_backup.format_records import BACKUP, HISTORY, Attempt, History
+from kvmha.unattended.watcher import backups, watcher
 from tests.unit.unattended.watcher.test_watcher import H1, H2, HOSTS, StandInCluster
 
 VMS = [f"vm{number}" for number in range(60)]
@@ -25,7 +24,7 @@ ENDED = "resolved backup_failed: No backup is failed or overdue any more."
 
 class StandInSite(StandInCluster):
     def restart(self, host):
-        sources = [it for it in watcher.SOURCES if it.__module__ == system_backups.__name__]
+        sources = [it for it in watcher.SOURCES if it.__module__ == backups.__name__]
         self.watchers[host] = watcher.Watcher(
             Runner(), self.folder / host, sources, lambda: self.now
         )
@@ -59,13 +58,13 @@ def site(tmp_path, monkeypatch, example, changed):
     path, document = desired.TIMER.config, changed(example("three_node"), changes)
     for node in HOSTS:
         files.write(files.below(tmp_path / node, path), desired.files(document, node)[path])
-    spec = system_backups._spec(files.below(tmp_path / H1, path), 0)
-    monkeypatch.setattr(system_backups, "_spec", lambda *_: spec)  # its cache is for one node
+    spec = backups._spec(files.below(tmp_path / H1, path), 0)
+    monkeypatch.setattr(backups, "_spec", lambda *_: spec)  # its cache is for one node
     monkeypatch.setattr(watcher, "observe", lambda _: (site.status, ""))
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {}})
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
-    monkeypatch.setattr(system_backups, "READ_SECONDS", 0)
-    monkeypatch.setattr(system_backups, "time", SimpleNamespace(time=lambda: site.now))
+    monkeypatch.setattr(answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(backups, "READ_SECONDS", 0)
+    monkeypatch.setattr(backups, "time", SimpleNamespace(time=lambda: site.now))
     return site
 
 
@@ -99,7 +98,7 @@ def test_storage_that_hangs_or_is_unmounted_holds_up_no_look_and_ends_nothing(si
     site.record(["vm1"], freeze_error="VSS failed")
     assert site.told(2) == ["freeze_failed: The last backup of vm1 is not frozen: VSS failed."]
     back = threading.Event()
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: back.wait())
+    monkeypatch.setattr(answers, "before_reading", lambda *_: back.wait())
     files.write(files.below(site.folder / H2, desired.DIRECTORY_ERROR), "it hangs")
     assert site.sent() == ["backup_failed: Host ha-host2 cannot write backups: it hangs."]
     monkeypatch.setattr(host, "mounts", dict)

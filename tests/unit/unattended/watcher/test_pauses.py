@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from kvmha.core import files
-from kvmha.notifications import system_pauses
+from kvmha.unattended.watcher import pauses
 
 
 @pytest.mark.parametrize(
@@ -22,9 +22,9 @@ from kvmha.notifications import system_pauses
     ],
 )
 def test_only_a_pause_that_nothing_will_end_is_told(state, process, told, tmp_path, monkeypatch):
-    monkeypatch.setattr(system_pauses.outbox, "read_settings", lambda _: SimpleNamespace(node="h1"))
+    monkeypatch.setattr(pauses.outbox, "read_settings", lambda _: SimpleNamespace(node="h1"))
     for vm in ("web1", "foreign"):
         files.write(tmp_path / f"run/libvirt/qemu/{vm}.xml", f"<domstatus {state} pid='7'>")
     files.write(tmp_path / "proc/7/stat", f"7 (qemu-system-x86) {process} 1")
-    found = system_pauses.conditions(None, tmp_path, {"resources": [{"id": "vm-web1"}]})
+    found = pauses.conditions(None, tmp_path, {"resources": [{"id": "vm-web1"}]})
     assert [(told in it.sentence, it.after) for it in found] == ([(True, 60)] if told else [])

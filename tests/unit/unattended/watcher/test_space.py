@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from kvmha.core import files
-from kvmha.notifications import system_space as space
+from kvmha.unattended.watcher import space
 
 CIB = """<cib><primitive id="fs-a"><instance_attributes><nvpair name="directory" value="/"/>
 </instance_attributes></primitive></cib>"""

@@ -15,18 +15,18 @@ import pytest
 from kvmha.core import files, records
 from kvmha.core.runner import Runner
 from kvmha.core.values import timestamp, utc
-from kvmha.history.query import Query
-from kvmha.history.system_store import Store
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications import system_watcher as watcher
-from kvmha.notifications.condition import Condition
-from kvmha.notifications.desired import SETTINGS, Settings
-from kvmha.notifications.schema import Notifications
-from kvmha.notifications.system_state import STATE, for_status
+from kvmha.model.notifications import Notifications
 from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pillar.loader import load
+from kvmha.stack.history.query import Query
+from kvmha.stack.history.store import Store
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.condition import Condition
+from kvmha.stack.notifications.desired import SETTINGS, Settings
+from kvmha.stack.notifications.state_file import STATE, for_status
+from kvmha.stack.pacemaker import format_crm_mon as crm_mon
+from kvmha.stack.pillar.loader import load
+from kvmha.unattended.watcher import watcher
 from tests.conftest import ROOT
 from tests.support.observed import observed
 

@@ -8,8 +8,8 @@ from types import SimpleNamespace
 import pytest
 
 from kvmha.core import files
-from kvmha.notifications import system_watcher
-from kvmha.pacemaker.system import LOG
+from kvmha.stack.pacemaker.pacemaker import LOG
+from kvmha.unattended.watcher import watcher
 
 
 @pytest.mark.parametrize("fault", ["", "full", "read-only", "unused"])
@@ -18,10 +18,10 @@ def test_a_log_that_cannot_grow_delays_nothing(tmp_path, monkeypatch, fault):
     disk = SimpleNamespace(f_bavail=1 << 20, f_frsize=4096, f_flag=0)
     monkeypatch.setattr(os, "statvfs", lambda _path: disk)
     answers = (({"quorate": True}, text) for text in ("old", "new"))
-    monkeypatch.setattr(system_watcher, "observe", lambda _runner: next(answers))
+    monkeypatch.setattr(watcher, "observe", lambda _runner: next(answers))
     if fault == "unused":
         os.utime(log, (1, 1))
-    observer = system_watcher.Observer(None, tmp_path)
+    observer = watcher.Observer(None, tmp_path)
     observer.latest(0)
     vars(disk).update(
         {"full": {"f_bavail": 0}, "read-only": {"f_flag": os.ST_RDONLY}}.get(fault, {})

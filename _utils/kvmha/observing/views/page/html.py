@@ -9,9 +9,7 @@ import jinja2
 from markupsafe import Markup
 
 from kvmha.core.values import utc
-from kvmha.observing.facts.aspects import (
-    known,
-)
+from kvmha.observing.facts.aspects import known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.views.page import key, style, template, topology, wording
 from kvmha.observing.views.page.overview import Overview

@@ -7,23 +7,17 @@ from dataclasses import dataclass
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import age, rounded_size, timestamp, utc
-from kvmha.history.entry import merged
-from kvmha.history.query import sentence
-from kvmha.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Crm,
-    Host,
-    VmBackups,
-    known,
-)
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts.aspects import Aspect, Crm, Host, VmBackups, known
 from kvmha.observing.facts.figures import EVENTS, Figures
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.status import Place, Status
 from kvmha.observing.problems.vms import is_hidden
 from kvmha.observing.views.page import wording
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import Attempts, History
+from kvmha.stack.history.entry import merged
+from kvmha.stack.history.query import sentence
+from kvmha.stack.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
+from kvmha.stack.vm_backup.format_records import Attempts, History
 
 BAD, ODD = "bad", "odd"
 _TIGHT, _FULL = 0.9, 0.99  # used share

@@ -9,14 +9,7 @@ from dataclasses import dataclass, field
 import drawsvg as draw
 
 from kvmha.core.unknown import Unknown
-from kvmha.corosync.quorum import Cut, Outcome, Partition
-from kvmha.observing.facts.aspects import (
-    Aspect,
-    Hypervisor,
-    Membership,
-    Network,
-    known,
-)
+from kvmha.observing.facts.aspects import Aspect, Hypervisor, Membership, Network, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.views.page import palette, wording
 from kvmha.observing.views.page.geometry import CARD, WIDTH, Box, Point, bend, half, ring
@@ -31,6 +24,7 @@ from kvmha.observing.views.page.shapes import (
     shortened,
     text,
 )
+from kvmha.stack.corosync.quorum import Cut, Outcome, Partition
 
 _MOST = 8  # lines of a card; what is more is in the table
 _HEAD = 42.0

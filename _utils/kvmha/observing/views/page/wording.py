@@ -5,15 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from kvmha.core.unknown import Unknown
-from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.observing.facts.aspects import (
-    Crm,
-    Hypervisor,
-    Membership,
-    known,
-)
+from kvmha.observing.facts.aspects import Crm, Hypervisor, Membership, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.status import Status
+from kvmha.stack.corosync.quorum import Outcome, Partition
 
 _OFF = "shut off"  # libvirt's word
 

@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 
 from kvmha.core.errors import Problem, Refused
-from kvmha.spec.cluster import AS_FOUND
+from kvmha.model.cluster import AS_FOUND
 
 _SAME = {"corosync": "corosync.conf", "sbd": "SBD settings", "key": "authkey"}
 

@@ -8,11 +8,11 @@ from typing import Any
 
 from salt.exceptions import CommandExecutionError
 
-from kvmha.calls.system_node_calls import Minion, looks
 from kvmha.core.plan import Plan
-from kvmha.pillar import load
-from kvmha.pillar.document import own_document
-from kvmha.salt_adapter.modules import guard
+from kvmha.jobs.salt_adapter.modules import guard
+from kvmha.stack.node_calls import Minion, looks
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.document import own_document
 
 # Who plans for each part of ``as_found``.
 _PLANS = {

@@ -6,25 +6,24 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from kvmha.adoption import desired as adoption
-from kvmha.adoption.system import read
-from kvmha.adoption.system_salt_differences import differences
-from kvmha.config_backup.system_master import fetch_key
 from kvmha.core import files, printable
 from kvmha.core.disruption import Disruption
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
-from kvmha.corosync import system_authkey as authkey
 from kvmha.jobs import attendant
-from kvmha.jobs.system_job import refuse
-from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs.job import refuse
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter import members, pki
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import own_path, refuse_unconfirmed
+from kvmha.model.cluster import AS_FOUND, ClusterSpec
 from kvmha.observing.problems.grouping import grouped
-from kvmha.pillar import load
-from kvmha.pillar.warnings import warnings
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.modules import own_path, refuse_unconfirmed
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import AS_FOUND, ClusterSpec
+from kvmha.operations.cluster.adoption import desired
+from kvmha.operations.cluster.adoption.differences import differences
+from kvmha.operations.cluster.adoption.on_node import read
+from kvmha.operations.cluster.config_backup.on_master import fetch_key
+from kvmha.stack.corosync import authkey
+from kvmha.stack.pillar import load
+from kvmha.stack.pillar.warnings import warnings
 
 
 def apply(
@@ -40,19 +39,19 @@ def apply(
     master.sync_minions(list(minions))
     nodes = Nodes.by_id(master, minions)
     found = nodes.ask_each(minions, read)
-    pillar = adoption.document(found)
+    pillar = desired.document(found)
     for resource in sorted({name for own in found.values() for name in own.failed}):
         hint = "see crm_mon --one-shot on a node; a deployment fails until this is fixed"
         master.progress(printable.line(f"warning: resource {resource} has failed (hint: {hint})"))
-    faults = list(adoption.without_faults(pillar, _problems(pillar)))
+    faults = list(desired.without_faults(pillar, _problems(pillar)))
     if left := _problems(pillar):
         refuse(["fix this with the cluster's current tools first:", *map(str, left)])
     cluster = load(pillar)
     changes = nodes.ask_each(minions, differences, pillar)
     pillar["as_found"] = [part for part in AS_FOUND if _lines(changes, part)]
-    advice = [*faults, *adoption.weaknesses(pillar), *texts(warnings(cluster)), *_advice(changes)]
+    advice = [*faults, *desired.weaknesses(pillar), *texts(warnings(cluster)), *_advice(changes)]
     advice = list(map(printable.line, advice))
-    text, name = adoption.text(pillar, advice), cluster.cluster.name
+    text, name = desired.text(pillar, advice), cluster.cluster.name
     if test:
         return {"pillar": text, "next": f"to adopt the cluster, add confirm={name} path=FILE"}
     effect, user = f"stores the key and the node list of {name} on this master", attendant.current()

@@ -5,21 +5,18 @@ from __future__ import annotations
 import socket
 from typing import Any
 
-from kvmha.adoption.desired import Found
-from kvmha.calls.system_node_calls import Minion, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.corosync import format_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync.desired import implied
-from kvmha.fencing import system_sbd as sbd
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.pacemaker import desired_xml
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import versions
+from kvmha.operations.cluster.adoption.desired import Found
+from kvmha.stack.corosync import corosync, format_conf, node_key
+from kvmha.stack.corosync.desired import implied
+from kvmha.stack.fencing import sbd
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.node_calls import Minion, looks
+from kvmha.stack.pacemaker import desired_xml, pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import versions
 
 # Operators' temporary settings, and values that VirtualDomain's monitor writes: a pillar with these
 # would put them back at each deployment.

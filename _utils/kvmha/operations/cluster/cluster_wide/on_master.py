@@ -11,22 +11,23 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
-from kvmha.deployment import cluster_wide, restarts
-from kvmha.deployment.decisions import decisions
-from kvmha.deployment.restarts import STOP
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import perform
-from kvmha.jobs.system_states import require_states
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import perform
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, Membership, SbdDisks
 from kvmha.observing.problems import sickness
 from kvmha.observing.problems.sickness import blocking_tasks
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.cluster_wide import system_node
-from kvmha.operations.fencing_change import system_master as fencing_change
-from kvmha.operations.node_removal import system_master as removal
-from kvmha.operations.shutdown import system_master as shutdown
-from kvmha.operations.shutdown.system_node import plan_stop_all
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.cluster_wide import on_node
+from kvmha.operations.cluster.fencing_change import on_master as fencing_change
+from kvmha.operations.cluster.shutdown import on_master as shutdown
+from kvmha.operations.cluster.shutdown.on_node import plan_stop_all
+from kvmha.operations.deployment import cluster_wide
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.deployment.system_states import require_states
+from kvmha.operations.host.removal import on_master as removal
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.host.desired_restarts import STOP
 
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.
@@ -174,7 +175,7 @@ def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
         _add_journals(job, todo)
         outages, of_nodes = _stop(job, todo) if todo.disruption is STOP else ((), {})
     except KvmhaError as error:
-        command = restarts.COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
+        command = desired_restarts.COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
@@ -187,7 +188,7 @@ def _add_journals(job: Job, todo: Plan) -> None:
     for item in job.cluster.storage.filesystems:
         if f"gfs2:{item.device}{cluster_wide.JOURNALS}" in addresses:
             hosts = [node.name for node in job.snapshot.nodes if node.has_mounted(item.mount)]
-            job.ask(hosts[0] if hosts else job.leader(), system_node.add_journals, item.name)
+            job.ask(hosts[0] if hosts else job.leader(), on_node.add_journals, item.name)
 
 
 def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
@@ -232,7 +233,7 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     names, addresses = [node.name for node in job.cluster.nodes], list(stop.addresses)
     if any(node.runs_pacemaker and node.is_quorate for node in job.snapshot.nodes):
         perform(job, [shutdown.stop_resources(job)])
-        job.ask(job.leader(), system_node.write_storage, addresses)
+        job.ask(job.leader(), on_node.write_storage, addresses)
     else:  # the step may be skipped only in a cluster that is known to be stopped
         for node in job.snapshot.nodes:
             node.require(Membership)
@@ -240,7 +241,7 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     if stop.kind == "services":
         perform(job, [shutdown.stop_services(job, names)])
         job.master.progress("writing the new settings")
-        job.ask(names[0], system_node.write_disks, addresses)
+        job.ask(names[0], on_node.write_disks, addresses)
         minions = [node.minion_id for node in job.cluster.nodes]
         is_unknown = not addresses and {"sbd", "fencing"}.isdisjoint(job.cluster.as_found)
         has_new_disks = cluster_wide.SBD_DISKS in addresses or is_unknown
@@ -255,7 +256,7 @@ def _record(job: Job) -> _Stop:
     path = shlex.quote(str(job.master.folder_of(job.cluster) / shutdown.CHANGING))
     hint = (
         "to stop everything and write the settings again: "
-        f"""echo '{{"began": {job.master.world.now():.0f}}}' > {path}; then {restarts.COMMAND}"""
+        f"""echo '{{"began": {job.master.world.now():.0f}}}' > {path}; then {desired_restarts.COMMAND}"""
     )
     return job.master.record(job.cluster, shutdown.CHANGING, _Stop, hint) or _Stop()
 

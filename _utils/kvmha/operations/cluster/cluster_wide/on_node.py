@@ -9,37 +9,32 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import consent, files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_node_key as node_key
-from kvmha.deployment import cluster_wide, restarts
-from kvmha.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
-from kvmha.deployment.restarts import STOP
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.fencing import desired_sbd
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing.system_setup import watched
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_services as services
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import settings
-from kvmha.resources.transition.system import plain, transition
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_lockspaces
-from kvmha.storage.gfs2 import desired as gfs2_desired
-from kvmha.storage.gfs2 import system as gfs2
-from kvmha.storage.ocfs2 import desired as ocfs2_desired
-from kvmha.storage.ocfs2 import system as ocfs2
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.operations.deployment import cluster_wide
+from kvmha.operations.deployment.cluster_wide import JOURNALS, PROTOCOL, SWITCH
+from kvmha.stack.corosync import corosync, diff, node_key
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.disks import blockdev
+from kvmha.stack.fencing import desired_sbd, sbd
+from kvmha.stack.fencing.setup import watched
+from kvmha.stack.host import desired_restarts, host, kernel, services
+from kvmha.stack.host.desired_restarts import STOP
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.storage import lockspaces
+from kvmha.stack.storage.gfs2 import desired as gfs2_desired
+from kvmha.stack.storage.gfs2 import gfs2
+from kvmha.stack.storage.ocfs2 import desired as ocfs2_desired
+from kvmha.stack.storage.ocfs2 import ocfs2
 
 
 @looks
@@ -105,10 +100,10 @@ def _of_corosync(
 
 
 def _takes_all(change: Change) -> bool:
-    if re.search(r"\.ring\d_addr$", change.address) and system_lockspaces.locks_over() == "sctp":
+    if re.search(r"\.ring\d_addr$", change.address) and lockspaces.locks_over() == "sctp":
         return True  # DLM reads the addresses of a node once
-    is_stop = change.disruption is STOP and not corosync_diff.is_departure(change)
-    return is_stop and restarts.takes_all(change)
+    is_stop = change.disruption is STOP and not diff.is_departure(change)
+    return is_stop and desired_restarts.takes_all(change)
 
 
 def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
@@ -123,7 +118,7 @@ def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
 
 
 def _of_dlm(spec: ClusterSpec) -> Iterator[Change]:
-    wanted, spoken = spec.storage.dlm_protocol, system_lockspaces.locks_over()
+    wanted, spoken = spec.storage.dlm_protocol, lockspaces.locks_over()
     if spoken and wanted not in ("auto", spoken):
         if wanted == "sctp" and not kernel.speaks_sctp():
             raise Refused(

@@ -7,10 +7,10 @@ from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.config_backup.system import NodeConfig
-from kvmha.corosync import system as corosync
-from kvmha.host import system as host
-from kvmha.pacemaker import system_archive as archive
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.stack.corosync import corosync
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import archive
 
 _FILES = {
     "corosync.conf:": corosync.CONF,

@@ -8,7 +8,7 @@ import tempfile
 from kvmha.core import files
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.storage.lvm import format_conf as lvm_conf
+from kvmha.stack.storage.lvm import format_conf as lvm_conf
 
 # Lines that say when and where vgcfgbackup ran; those about volumes are indented.
 _OF_THE_RUN = re.compile(r"^(# Generated|description|creation_).*\n", re.MULTILINE)

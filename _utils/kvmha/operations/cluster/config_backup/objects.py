@@ -15,11 +15,11 @@ from lxml import etree
 from kvmha.core import secrets, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, differences
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.pacemaker.cib import versions
-from kvmha.pacemaker.cib.document import SECRET
-from kvmha.vms.domain import format as domain
+from kvmha.stack.corosync import diff as corosync_diff
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.pacemaker.cib import versions
+from kvmha.stack.pacemaker.cib.document import SECRET
+from kvmha.stack.vms.domain import format as domain
 
 Objects = Mapping[str, str]
 

@@ -6,10 +6,10 @@ import copy
 from typing import Any
 
 from kvmha.core.names import VM_PREFIX
-from kvmha.pacemaker.cib import thresholds
-from kvmha.pacemaker.cib.document import KEEP
-from kvmha.resources import fencing
-from kvmha.resources.agents import switch
+from kvmha.stack.pacemaker.cib import thresholds
+from kvmha.stack.pacemaker.cib.document import KEEP
+from kvmha.stack.resources import fencing
+from kvmha.stack.resources.agents import switch
 
 _RULE = f"constraints/rsc_location[starts-with(@id, '{KEEP}')]"
 _LIMITS = "crm_config/*/nvpair[@name='migration-limit' or @name='shutdown-escalation']"

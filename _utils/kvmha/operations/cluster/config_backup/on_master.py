@@ -7,19 +7,19 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls import system_node_calls as node_calls
-from kvmha.config_backup import objects as backup
-from kvmha.config_backup import system, system_node
-from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store, names_in
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.salt_adapter.modules import own_path
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import own_path
+from kvmha.jobs.seal import Keys
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.cluster.config_backup import objects as backup
+from kvmha.operations.cluster.config_backup import on_node, reading
+from kvmha.operations.cluster.config_backup.store import Store, names_in
+from kvmha.stack import node_calls
 
 _FOLDER = "backups"
 
@@ -39,7 +39,7 @@ def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
     """Return all objects as they are now, and a line for each that could not be read."""
     pillar, cluster = master.cluster(None)
     nodes, parts, gaps = Nodes.of(master, pillar, cluster), [], []
-    answers = nodes.try_each(master.in_service(cluster), system_node.sealed_objects)
+    answers = nodes.try_each(master.in_service(cluster), on_node.sealed_objects)
     for node, sealed in answers.items():
         part = sealed if isinstance(sealed, Unknown) else _unsealed(nodes, keys, node, sealed)
         if isinstance(part, Unknown):
@@ -55,13 +55,13 @@ def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
     return dict(sorted(objects.items())), lines
 
 
-def _unsealed(nodes: Nodes, keys: Keys, node: str, sealed: str) -> system.Collected | Unknown:
+def _unsealed(nodes: Nodes, keys: Keys, node: str, sealed: str) -> reading.Collected | Unknown:
     """Return the part of ``node``, with only the objects that it may speak for."""
     try:
         content = keys.with_minion(nodes.master.opts, nodes.minions[node]).unseal(sealed)
     except KvmhaError as error:
         return Unknown(str(error))
-    part: system.Collected | Unknown = node_calls.result(system.collect, {"result": content})
+    part: reading.Collected | Unknown = node_calls.result(reading.collect, {"result": content})
     if isinstance(part, Unknown):
         return part
     own = {name: text for name, text in part.objects.items() if backup.may_come_from(node, name)}
@@ -70,7 +70,7 @@ def _unsealed(nodes: Nodes, keys: Keys, node: str, sealed: str) -> system.Collec
 
 def fetch_key(nodes: Nodes, node: str) -> bytes:
     """Return corosync's key on ``node``; empty if it has none."""
-    opts, sealed = nodes.master.opts, nodes.ask(node, system_node.sealed_key)
+    opts, sealed = nodes.master.opts, nodes.ask(node, on_node.sealed_key)
     key = Keys.of_master(opts).with_minion(opts, nodes.minions[node]).unseal(sealed)
     return str(key).encode(errors="surrogateescape")
 

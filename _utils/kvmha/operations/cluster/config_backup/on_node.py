@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
-from kvmha.config_backup import system_history, system_restore
-from kvmha.config_backup.system import NodeConfig, collect, read
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
-from kvmha.corosync.system import AUTHKEY
-from kvmha.pillar import inline_secrets
-from kvmha.pillar.document import secrets_of
+from kvmha.jobs.seal import Keys
+from kvmha.operations.cluster.config_backup import history as config_backup_history
+from kvmha.operations.cluster.config_backup import restore as config_backup_restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig, collect, read
+from kvmha.stack.corosync.corosync import AUTHKEY
+from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
+from kvmha.stack.pillar import inline_secrets
+from kvmha.stack.pillar.document import secrets_of
 
 
 @looks
@@ -31,14 +32,14 @@ def sealed_key(minion: Minion) -> str:
 def plan_restore(here: NodeContext, sealed: str) -> Plan:
     """Plan the restore of the objects that the master has ``sealed``."""
     order = Keys.with_master(here.minion.opts).unseal_order(sealed)
-    return system_restore.plan(here.runner, _config(here), **order)
+    return config_backup_restore.plan(here.runner, _config(here), **order)
 
 
 @acts
 def restore(here: NodeContext, sealed: str, expect: str | None) -> Plan:
     """Apply that plan, whose digest is ``expect``, and wait until the cluster has settled."""
     order = Keys.with_master(here.minion.opts).unseal_order(sealed)
-    return system_restore.apply(
+    return config_backup_restore.apply(
         here.runner, _config(here), **order, expect=expect, on_progress=here.tell
     )
 
@@ -46,7 +47,7 @@ def restore(here: NodeContext, sealed: str, expect: str | None) -> Plan:
 @looks
 def history(here: NodeContext, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
     """Return the epoch time and the author of the last change at ``addresses``, if known."""
-    return system_history.history(_config(here), addresses)
+    return config_backup_history.history(_config(here), addresses)
 
 
 def _config(here: NodeContext) -> NodeConfig:

@@ -8,18 +8,18 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.config_backup import system_lvm as lvm
 from kvmha.core import files, xml_text
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
-from kvmha.corosync import system as corosync
-from kvmha.fencing import system_sbd as sbd
-from kvmha.host import system as host
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.storage.ocfs2 import desired_o2cb
-from kvmha.vms.domain.desired_disks import RECORD
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.operations.cluster.config_backup import lvm
+from kvmha.stack.corosync import corosync
+from kvmha.stack.fencing import sbd
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.storage.ocfs2 import desired_o2cb
+from kvmha.stack.vms.domain.desired_disks import RECORD
 
 _SECONDS = 30.0
 

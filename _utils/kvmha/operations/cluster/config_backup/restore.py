@@ -12,11 +12,6 @@ from typing import Any
 
 from lxml import etree
 
-from kvmha.config_backup import objects as backup
-from kvmha.config_backup import older_cib
-from kvmha.config_backup import system_lvm as lvm
-from kvmha.config_backup import system_sbd_disks as sbd_disks
-from kvmha.config_backup.system import NodeConfig, read
 from kvmha.core import files, records, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
@@ -24,36 +19,36 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.typed_values import duration_of
 from kvmha.core.wait import eventually
-from kvmha.corosync import desired as corosync_desired
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_started_with as started_with
-from kvmha.fencing import desired_sbd
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import versions
-from kvmha.resources.shorthands import owners
-from kvmha.resources.transition import steering
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.proposal import Proposal, no_worse_than
-from kvmha.resources.transition.system import transition
-from kvmha.resources.transition.system_impact import with_impact
-from kvmha.resources.vms import on_filesystem
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_move as moves
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import generation
-from kvmha.vms.domain.desired_disks import FILLED, STARTED, Written
-from kvmha.vms.domain.needs import needs
-from kvmha.vms.domain.system_guard import require_accepted
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.system_lock import holder
-from kvmha.vms.tasks.record import is_blocking
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.cluster.config_backup import lvm, older_cib, sbd_disks
+from kvmha.operations.cluster.config_backup import objects as backup
+from kvmha.operations.cluster.config_backup.reading import NodeConfig, read
+from kvmha.stack.corosync import corosync, diff, started_with
+from kvmha.stack.corosync import desired as corosync_desired
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.fencing import desired_sbd
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import versions
+from kvmha.stack.resources.shorthands import owners
+from kvmha.stack.resources.transition import simulation, steering
+from kvmha.stack.resources.transition.impact import with_impact
+from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
+from kvmha.stack.resources.transition.transition import transition
+from kvmha.stack.resources.vms import on_filesystem
+from kvmha.stack.vms import moves
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import generation
+from kvmha.stack.vms.domain.desired_disks import FILLED, STARTED, Written
+from kvmha.stack.vms.domain.needs import needs
+from kvmha.stack.vms.domain.system_guard import require_accepted
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import holder
+from kvmha.stack.vms.snapshots import layers
+from kvmha.stack.vms.tasks.record import is_blocking
 
 _OF_ALL = re.compile(
     r"corosync\.conf:(nodelist\.node\[|quorum\.device|totem\.crypto_(cipher|hash))"
@@ -204,7 +199,7 @@ def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:
         in_use = corosync_desired.build(corosync.fitted(runner, spec, {}), saved)
     stops = [
         change.address.partition(":")[2]
-        for change in corosync_diff.diff(in_use, saved, running=True)
+        for change in diff.diff(in_use, saved, running=True)
         if _OF_ALL.match(change.address)
         or (change.disruption is Disruption.CLUSTER_STOP and change.action is Action.UPDATE)
     ]

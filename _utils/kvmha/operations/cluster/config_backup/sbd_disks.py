@@ -6,11 +6,11 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import Refused
-from kvmha.fencing import system_setup as setup
-from kvmha.fencing.disk_change import reaches
-from kvmha.pacemaker.cib import settings
-from kvmha.resources.fencing import DISK_PARAMS, SBD_ID
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.fencing import setup
+from kvmha.stack.fencing.desired_disk_change import reaches
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
 
 
 def with_present(spec: ClusterSpec, saved: str, current: Any) -> str:

@@ -10,12 +10,12 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
-from kvmha.config_backup.objects import Objects
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import utc
-from kvmha.corosync import system_authkey as authkey
+from kvmha.jobs.seal import Keys
+from kvmha.operations.cluster.config_backup.objects import Objects
+from kvmha.stack.corosync import authkey
 
 _DATE = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?")
 _NAME = "%Y-%m-%dT%H:%M:%SZ"

@@ -5,20 +5,20 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.config_backup import objects as backup
-from kvmha.config_backup import system_master as backups
-from kvmha.config_backup import system_node
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.corosync import system_node_key as node_key
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, command_line, run
-from kvmha.migration.system_master import failing_moves
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.aspects import BASIC, Aspect
-from kvmha.operations.cluster_key import system_master as cluster_key
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.config_backup import objects as backup
+from kvmha.operations.cluster.config_backup import on_master as backups
+from kvmha.operations.cluster.config_backup import on_node
+from kvmha.operations.cluster.key import on_master as cluster_key
+from kvmha.operations.vm.migration.on_master import failing_moves
+from kvmha.stack.corosync import node_key
 
 
 def apply(
@@ -49,7 +49,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
 
     def restore(node: str) -> Plan:
         job.announce(plans[node])
-        return job.ask(node, system_node.restore, sealed(node), plans[node].digest)
+        return job.ask(node, on_node.restore, sealed(node), plans[node].digest)
 
     nodes = [node.name for node in job.cluster.nodes if node.name in shares]
     plans = _plans(job, {node: sealed(node) for node in nodes})
@@ -79,7 +79,7 @@ def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
     plans, reasons = {}, []
     for node, text in sealed.items():
         try:
-            plans[node] = job.ask(node, system_node.plan_restore, text)
+            plans[node] = job.ask(node, on_node.plan_restore, text)
         except KvmhaError as error:
             reasons.append(str(error))
     refuse(reasons)

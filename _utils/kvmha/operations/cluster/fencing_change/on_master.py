@@ -9,19 +9,20 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.deployment import cluster_wide, restarts
-from kvmha.deployment.decisions import decisions
-from kvmha.deployment.survey import Answers
-from kvmha.fencing import disk_change
-from kvmha.fencing.disk_change import Disks, Method, Setups, Way
-from kvmha.fencing.system_device_test import HINT
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.operations.fencing_change import system_node
-from kvmha.operations.maintenance import system_node as maintenance_node
-from kvmha.operations.shutdown.system_master import CHANGING
-from kvmha.resources.fencing import SBD_ID
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.cluster.fencing_change import on_node
+from kvmha.operations.cluster.shutdown.on_master import CHANGING
+from kvmha.operations.deployment import cluster_wide
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.deployment.survey import Answers
+from kvmha.operations.host.maintenance import on_node as maintenance_node
+from kvmha.stack.fencing import desired_disk_change
+from kvmha.stack.fencing.desired_disk_change import Disks, Method, Setups, Way
+from kvmha.stack.fencing.device_test import HINT
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.resources.fencing import SBD_ID
 
 _BEGIN, _END = "fencing:sbd.begin", "fencing:sbd.end"
 
@@ -34,7 +35,7 @@ def try_devices(master: Master) -> tuple[list[str], list[str]]:
     """
     pillar, cluster = master.cluster(None)
     names = master.in_service(cluster)
-    answers = Nodes.of(master, pillar, cluster).ask_each(names, system_node.try_devices)
+    answers = Nodes.of(master, pillar, cluster).ask_each(names, on_node.try_devices)
     failures: list[str] = []
     notes: list[str] = []
     for device in cluster.fencing.devices:
@@ -56,21 +57,21 @@ def setups_in(answers: Answers) -> Setups:
 
 def for_stop(cluster: ClusterSpec, setups: Setups, others: Sequence[Change]) -> list[Change]:
     """Return the change of disks if it needs a stop, or if the ``others`` cause one anyway."""
-    way = disk_change.choose(cluster, setups)
-    is_due = way.method is not Method.NOTHING or disk_change.bridge_of(setups)
+    way = desired_disk_change.choose(cluster, setups)
+    is_due = way.method is not Method.NOTHING or desired_disk_change.bridge_of(setups)
     if way.method is not Method.STOP and not (is_due and cluster_wide.is_cold(others)):
         return []
     text = f"{_together(cluster)}: {way.reason or 'the cluster stops anyway'}"
-    return [Change(Action.RUN, cluster_wide.SBD_DISKS, None, text, restarts.STOP)]
+    return [Change(Action.RUN, cluster_wide.SBD_DISKS, None, text, desired_restarts.STOP)]
 
 
 def plan_begin(master: Master, cluster: ClusterSpec, setups: Setups) -> Plan:
     """Return what must precede the nodes' new SBD settings."""
-    way = disk_change.choose(cluster, setups)
+    way = desired_disk_change.choose(cluster, setups)
     if way.method is Method.NOTHING or _is_in_place(way, setups):
         return Plan()
     if way.method is Method.STOP:
-        raise Refused(f"the new SBD disks need a stop: {way.reason}", hint=restarts.COMMAND)
+        raise Refused(f"the new SBD disks need a stop: {way.reason}", hint=desired_restarts.COMMAND)
     if way.method is Method.REMOVE:
         return _step(_BEGIN, f"delete {SBD_ID}, since the pillar has no SBD disk")
     if out := ", ".join(master.run.out):
@@ -84,7 +85,9 @@ def foresee_end(
     master: Master, cluster: ClusterSpec, setups: Setups, restarted: Collection[str]
 ) -> Plan:
     """Return ``_plan_end`` as it will be once all nodes are configured, and some ``restarted``."""
-    bridge = disk_change.choose(cluster, setups).bridge or disk_change.bridge_of(setups)
+    bridge = desired_disk_change.choose(cluster, setups).bridge or desired_disk_change.bridge_of(
+        setups
+    )
     wanted = cluster.fencing.disks
     later = {
         node: replace(
@@ -96,10 +99,10 @@ def foresee_end(
 
 
 def _plan_end(master: Master, cluster: ClusterSpec, setups: Setups) -> Plan:
-    if not (cluster.fencing.disks and (bridge := disk_change.bridge_of(setups))):
+    if not (cluster.fencing.disks and (bridge := desired_disk_change.bridge_of(setups))):
         return Plan()
-    if master.run.out or not disk_change.is_complete(cluster, setups):
-        text = f"keep {_named(bridge)} connected until all nodes have restarted: {restarts.COMMAND}"
+    if master.run.out or not desired_disk_change.is_complete(cluster, setups):
+        text = f"keep {_named(bridge)} connected until all nodes have restarted: {desired_restarts.COMMAND}"
         return Plan(notes=(text,))
     return _step(_END, f"fence through {_named(cluster.fencing.disks)}")
 
@@ -116,22 +119,22 @@ def apply(master: Master, *, ending: bool, expect: str | None = None) -> dict[st
     todo = (_plan_end if ending else plan_begin)(master, cluster, setups)
     todo.refuse_stale(expect)
     running = [node for node, it in setups.items() if it.watched is not None]
-    way, done = disk_change.choose(cluster, setups), Plan()
+    way, done = desired_disk_change.choose(cluster, setups), Plan()
     if ending:
-        nodes.ask_each(running, system_node.require_watchers)
-        nodes.ask(running[0], system_node.set_bridge, [])
+        nodes.ask_each(running, on_node.require_watchers)
+        nodes.ask(running[0], on_node.set_bridge, [])
         decisions(master.run).unreported.discard(f"cib:primitive/{SBD_ID}/param/devices")
     elif way.method is Method.BRIDGE:
         wanted = cluster.fencing.disks
         # A node accepts only disks that it knows.
         first = max(running, key=lambda it: {*way.bridge} <= {*setups[it].in_force, *wanted})
-        done = nodes.ask(first, system_node.prepare_disks, list(way.bridge))
-        nodes.ask_each(setups, system_node.require_slots, [it for it in way.bridge if it in wanted])
-        nodes.ask(first, system_node.set_bridge, list(way.bridge))
+        done = nodes.ask(first, on_node.prepare_disks, list(way.bridge))
+        nodes.ask_each(setups, on_node.require_slots, [it for it in way.bridge if it in wanted])
+        nodes.ask(first, on_node.set_bridge, list(way.bridge))
     elif way.method is Method.REMOVE:
         if failures := try_devices(master)[0]:  # its own step is skipped if no device changes
             raise Refused("\n".join(failures))
-        done = nodes.ask(running[0], system_node.remove_resource)
+        done = nodes.ask(running[0], on_node.remove_resource)
     elif way.method is Method.WHILE_DOWN:
         done = _switch_masked(master, nodes, cluster, list(setups))
     return Plan((*_reported(master, done).changes, *todo.changes)).to_dict()
@@ -144,9 +147,9 @@ def _switch_masked(master: Master, nodes: Nodes, cluster: ClusterSpec, names: li
     try:
         nodes.ask_each(names, maintenance_node.hold)
         done = switch_stopped(master, names)
-        nodes.ask_each(names, system_node.release)
+        nodes.ask_each(names, on_node.release)
     except KvmhaError as error:
-        text = f"{error}\nThe change is half done. Fix the cause, then: {restarts.COMMAND}"
+        text = f"{error}\nThe change is half done. Fix the cause, then: {desired_restarts.COMMAND}"
         raise KvmhaError(text) from None
     files.remove(master.folder_of(cluster) / CHANGING)
     return done
@@ -156,8 +159,8 @@ def switch_stopped(master: Master, names: Sequence[str]) -> Plan:
     """Give the nodes of a stopped cluster the new disks, so that it can fence from its start."""
     pillar, cluster = master.cluster(None)
     nodes = Nodes.of(master, pillar, cluster)
-    headers = nodes.ask(names[0], system_node.prepare_disks, list(cluster.fencing.disks))
-    done = Plan.joined([headers, *nodes.ask_each(names, system_node.switch_stopped).values()])
+    headers = nodes.ask(names[0], on_node.prepare_disks, list(cluster.fencing.disks))
+    done = Plan.joined([headers, *nodes.ask_each(names, on_node.switch_stopped).values()])
     return _reported(master, Plan(tuple({it.address: it for it in done.changes}.values())))
 
 
@@ -170,12 +173,12 @@ def _reported(master: Master, done: Plan) -> Plan:
 def _observe(master: Master) -> tuple[Nodes, ClusterSpec, Setups]:
     pillar, cluster = master.cluster(None)
     nodes = Nodes.of(master, pillar, cluster)
-    answers = nodes.ask_each(master.in_service(cluster), system_node.observe)
+    answers = nodes.ask_each(master.in_service(cluster), on_node.observe)
     return nodes, cluster, {node: setup for node, setup in answers.items() if setup}
 
 
 def _is_in_place(way: Way, setups: Setups) -> bool:
-    return way.method is Method.BRIDGE and {*way.bridge} == {*disk_change.bridge_of(setups)}
+    return way.method is Method.BRIDGE and {*way.bridge} == {*desired_disk_change.bridge_of(setups)}
 
 
 def _step(address: str, text: str) -> Plan:

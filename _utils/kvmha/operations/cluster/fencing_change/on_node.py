@@ -7,24 +7,21 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.fencing import system_device_test as device_test
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing import system_setup as setup
-from kvmha.fencing.disk_change import SbdSetup
-from kvmha.fencing.schema import LOST
-from kvmha.host import system as host
-from kvmha.jobs.system_cluster_cib import of_cluster
-from kvmha.operations.maintenance import system_services as services
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import settings, watchdog_wait
-from kvmha.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
-from kvmha.resources import system as resources
-from kvmha.resources.fencing import DISK_PARAMS, SBD_ID
-from kvmha.resources.transition.system import plain, transition
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.cluster_cib import of_cluster
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import LOST
+from kvmha.stack.fencing import device_test, sbd, setup
+from kvmha.stack.fencing.desired_disk_change import SbdSetup
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import cluster_services, pacemaker
+from kvmha.stack.pacemaker.cib import settings, watchdog_wait
+from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
+from kvmha.stack.resources.transition.transition import plain, transition
 
 _PROPERTIES = "cluster_property_set"
 
@@ -117,7 +114,7 @@ def switch_stopped(here: NodeContext) -> Plan:
 @acts
 def release(here: NodeContext) -> None:
     """Unmask the cluster services, which a later step starts."""
-    services.release(here.runner)
+    cluster_services.release(here.runner)
 
 
 def _desired(here: NodeContext) -> DesiredCib:

@@ -14,8 +14,8 @@ from pathlib import Path
 from kvmha.core import files, printable
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
-from kvmha.storage.gfs2 import system as gfs2
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.stack.storage.gfs2 import gfs2
 
 LOGS = Path("/var/log/kvmha")
 _PROGRAMS = {"ocfs2": "fsck.ocfs2", "gfs2": "fsck.gfs2", "ext4": "e2fsck", "xfs": "xfs_repair"}

@@ -8,20 +8,20 @@ from typing import Any
 
 from lxml.builder import E
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import history, settings
-from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.cib.marks import CHECK
-from kvmha.resources import lvm, retries
-from kvmha.resources.transition.proposal import Proposal, no_worse_than
-from kvmha.resources.transition.system import transition
-from kvmha.resources.transition.system_simulation import propose
-from kvmha.storage import system as storage
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import history, settings
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.pacemaker.cib.marks import CHECK
+from kvmha.stack.resources import lvm, retries
+from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
+from kvmha.stack.resources.transition.simulation import propose
+from kvmha.stack.resources.transition.transition import transition
+from kvmha.stack.storage import storage
 
 
 @looks

@@ -10,15 +10,15 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs.absence import is_down
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.storage import Filesystem
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.filesystem_check import system_hold, system_node
-from kvmha.operations.filesystem_check.system_fsck import log_of
-from kvmha.resources import lvm
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.storage import system as storage
-from kvmha.storage.schema import Filesystem
+from kvmha.operations.cluster.filesystem_check import hold, on_node
+from kvmha.operations.cluster.filesystem_check.fsck import log_of
+from kvmha.stack.resources import lvm
+from kvmha.stack.storage import storage
 
 
 def apply(
@@ -46,14 +46,14 @@ def apply(
 def _work(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
     name, checker = filesystem.name, _checker(job, filesystem)
     refuse(_unheard(job, name))
-    todo = job.ask(checker, system_hold.plan_hold, name)
+    todo = job.ask(checker, hold.plan_hold, name)
     stopping = tuple(job.snapshot.adopted.get(it, it) for it in todo.interrupted)
-    found = job.ask_each(_heard(job), system_node.obstacles, name, stopping, checker)
+    found = job.ask_each(_heard(job), on_node.obstacles, name, stopping, checker)
     users = (user for of_host in found.values() for user in of_host)
     refuse([f"{name} is in use by {user} (hint: end that first)" for user in users])
 
     def unmount() -> Plan:
-        return replace(job.ask(checker, system_hold.hold, name, todo), notes=())
+        return replace(job.ask(checker, hold.hold, name, todo), notes=())
 
     address = f"{filesystem.type}:{filesystem.device}"
     check = Change(Action.RUN, address, None, f"check on {checker}, without writing to it")
@@ -77,7 +77,7 @@ def _work(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
 
 
 def _end(job: Job, name: str) -> Work:
-    if not job.ask(job.leader(), system_hold.is_held, name):
+    if not job.ask(job.leader(), hold.is_held, name):
         return Work(notes=[f"no check keeps {name} unmounted"])
     if not job.snapshot.active_on(f"fs-{name}"):  # else no check has begun
         refuse(_users(job, name))
@@ -85,11 +85,11 @@ def _end(job: Job, name: str) -> Work:
 
 
 def _mount(job: Job, name: str) -> Step:
-    todo = job.ask(job.leader(), system_hold.plan_release, name)
+    todo = job.ask(job.leader(), hold.plan_release, name)
 
     def act() -> Plan:
         job.look(BASIC)  # hours may have passed
-        return job.ask(job.leader(), system_hold.release, name, todo)
+        return job.ask(job.leader(), hold.release, name, todo)
 
     return Step(todo, act, f"mounting {name}")
 
@@ -103,7 +103,7 @@ def _fsck(job: Job, filesystem: Filesystem, checker: str, change: Change) -> Pla
         raise KvmhaError("\n".join([*reasons, f"The VMs of {name} stay stopped."]))
     log = f"{log_of(filesystem)} on {checker}"
     job.master.progress(f"  the output is in {log}")
-    outcome = job.ask(checker, system_node.run_fsck, name, is_repair)
+    outcome = job.ask(checker, on_node.run_fsck, name, is_repair)
     if is_repair:
         return Plan((change,), notes=(f"the repairs are listed in {log}",))
     if outcome.is_clean:
@@ -134,7 +134,7 @@ def _checker(job: Job, filesystem: Filesystem) -> str:
 
 def _users(job: Job, name: str) -> list[str]:
     """Return a sentence for each host that may use the filesystem's disk."""
-    uses = job.ask_each(_heard(job), system_node.use, name)
+    uses = job.ask_each(_heard(job), on_node.use, name)
     return [*_unheard(job, name), *(f"{node}: {name} is {it}" for node, it in uses.items() if it)]
 
 

@@ -5,20 +5,19 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.in_parallel import at_once
 from kvmha.core.wait import eventually
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.disks.system_openers import opener
-from kvmha.host import system as host
-from kvmha.operations.filesystem_check import system_fsck as fsck
-from kvmha.operations.filesystem_check.system_hold import is_held
-from kvmha.operations.filesystem_removal.system_node import kernel_users, running_users
-from kvmha.storage import system as storage
-from kvmha.vms import system_lock as lock
-from kvmha.vms.tasks.record import is_blocking
+from kvmha.operations.cluster.filesystem_check import fsck
+from kvmha.operations.cluster.filesystem_check.hold import is_held
+from kvmha.operations.cluster.filesystem_removal.on_node import kernel_users, running_users
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.disks.openers import opener
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.storage import storage
+from kvmha.stack.vms import lock
+from kvmha.stack.vms.tasks.record import is_blocking
 
 _SECONDS = 10.0
 

@@ -8,11 +8,11 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_job import Job
-from kvmha.operations.filesystem_removal import system_node
-from kvmha.resources.overlay import flatten
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.health import latest
+from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.cluster.filesystem_removal import on_node
+from kvmha.stack.resources.overlay import flatten
 
 _MOST = 8  # users in a refusal
 _HINT = (
@@ -38,7 +38,7 @@ def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
     todo = Plan.joined(plans.values())
     todo.refuse_stale(expect)
     for resource in plans:
-        job.ask(job.leader(), system_node.remove, resource)
+        job.ask(job.leader(), on_node.remove, resource)
     return todo.to_dict()
 
 
@@ -49,12 +49,12 @@ def _job(master: Master) -> Job:
 def _plans(job: Job) -> dict[str, Plan]:
     plans = {}
     for resource, mount in _former(job).items():
-        users = job.ask(job.leader(), system_node.users_in_cluster, resource, mount)
+        users = job.ask(job.leader(), on_node.users_in_cluster, resource, mount)
         if hosts := job.snapshot.active_on(resource.removesuffix("-clone")):
-            for found in job.ask_each(hosts, system_node.users_on_host, mount).values():
+            for found in job.ask_each(hosts, on_node.users_on_host, mount).values():
                 users += found
         if not users:
-            todo = job.ask(job.leader(), system_node.plan, resource)
+            todo = job.ask(job.leader(), on_node.plan, resource)
             plans[resource] = replace(todo, notes=(f"{mount} is unmounted; its data stays",))
         elif hosts:  # else it may be lost, and must not block the deployment that replaces it
             listed = printable.some(list(dict.fromkeys(users)), _MOST)
@@ -71,4 +71,4 @@ def _former(job: Job) -> dict[str, str]:
     wanted = [f"fs-{filesystem.name}" for filesystem in cluster.storage.filesystems]
     wanted += [resource.id for resource in flatten(cluster.cib.resources)]
     others = [name for name in view.resources if name.startswith("fs-") and name not in wanted]
-    return job.ask(job.leader(), system_node.mounts, others) if others else {}
+    return job.ask(job.leader(), on_node.mounts, others) if others else {}

@@ -6,22 +6,22 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.host import system as host
-from kvmha.host.system_processes import handles, link, name, processes
-from kvmha.operations.filesystem_removal import uses
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.document import parse
-from kvmha.resources import system as resources
-from kvmha.resources.desired import without
-from kvmha.resources.system_removal import stop
-from kvmha.spec.cluster import xml_path
-from kvmha.storage.system_answers import FOLDER
-from kvmha.vms.libvirt import format_conf
-from kvmha.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, RUNNING, uses_virtlockd
+from kvmha.model.cluster import xml_path
+from kvmha.operations.cluster.filesystem_removal import uses
+from kvmha.stack.host import host
+from kvmha.stack.host.processes import handles, link, name, processes
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.desired import without
+from kvmha.stack.resources.system_removal import stop
+from kvmha.stack.storage.answers import FOLDER
+from kvmha.stack.vms.libvirt import format_conf
+from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, RUNNING, uses_virtlockd
 
 
 @looks

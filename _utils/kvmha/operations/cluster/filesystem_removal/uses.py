@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from kvmha.pacemaker.cib.about import dependents
-from kvmha.pacemaker.cib.document import LEASE_TIES
+from kvmha.stack.pacemaker.cib.about import dependents
+from kvmha.stack.pacemaker.cib.document import LEASE_TIES
 
 _LEASES = (*LEASE_TIES, "order-lockspace-", "colocation-lockspace-")
 _READ_ONCE = re.compile(r"vms\[\d+\]\.disks\[\d+\]\.source")

@@ -11,11 +11,11 @@ import yaml
 
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.core.values import rounded_size
-from kvmha.corosync import validate_version
-from kvmha.first_pillar import inventory
-from kvmha.first_pillar.inventory import BY_ID, SOFTDOG, Hosts, SharedDisk
-from kvmha.pillar import load
-from kvmha.schema.written import yaml_line
+from kvmha.model.schema.written import yaml_line
+from kvmha.operations.cluster.first_pillar import inventory
+from kvmha.operations.cluster.first_pillar.inventory import BY_ID, SOFTDOG, Hosts, SharedDisk
+from kvmha.stack.corosync import validate_version
+from kvmha.stack.pillar import load
 
 _STORE = "vmstore"
 

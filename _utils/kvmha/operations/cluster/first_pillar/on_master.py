@@ -12,14 +12,13 @@ from typing import Any
 
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
-from kvmha.first_pillar import desired, inventory, questions
-from kvmha.first_pillar.dialogue import Dialogue, Question
-from kvmha.first_pillar.system import inspect_host
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter import system_pki as pki
-from kvmha.salt_adapter.modules import own_path
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter import members, pki
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import own_path
+from kvmha.operations.cluster.first_pillar import desired, inventory, questions
+from kvmha.operations.cluster.first_pillar.dialogue import Dialogue, Question
+from kvmha.operations.cluster.first_pillar.on_node import inspect_host
 
 
 def create(master: Master, arguments: Mapping[str, str], *, test: bool = False) -> dict[str, Any]:

@@ -8,18 +8,21 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import Minion, looks
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
-from kvmha.corosync import system as corosync
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_openers as openers
-from kvmha.disks import system_stack as stack
-from kvmha.first_pillar.inventory import BY_ID, SOFTDOG, Address, Disk, Host, stable_names
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.host.platforms import Platform
+from kvmha.operations.cluster.first_pillar.inventory import (
+    BY_ID,
+    SOFTDOG,
+    Address,
+    Disk,
+    Host,
+    stable_names,
+)
+from kvmha.stack.corosync import corosync
+from kvmha.stack.disks import blockdev, identity, openers, stack
+from kvmha.stack.host import host, kernel
+from kvmha.stack.host.platforms import Platform
+from kvmha.stack.node_calls import Minion, looks
 
 _READ_SECONDS = 60
 

@@ -8,10 +8,10 @@ from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
-from kvmha.first_pillar import inventory
-from kvmha.first_pillar.desired import Draft, validated
-from kvmha.first_pillar.dialogue import NONE, Dialogue, Question
-from kvmha.first_pillar.inventory import SOFTDOG, Hosts, SharedDisk
+from kvmha.operations.cluster.first_pillar import inventory
+from kvmha.operations.cluster.first_pillar.desired import Draft, validated
+from kvmha.operations.cluster.first_pillar.dialogue import NONE, Dialogue, Question
+from kvmha.operations.cluster.first_pillar.inventory import SOFTDOG, Hosts, SharedDisk
 
 _MOST_NODES = 32
 _FEW_MINIONS = 3  # more than these are probably not all meant

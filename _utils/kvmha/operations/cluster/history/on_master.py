@@ -6,21 +6,21 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import is_selector
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import age, utc
-from kvmha.history.entry import Entry
-from kvmha.history.query import Query, lines
-from kvmha.history.system_store import Store
-from kvmha.jobs.system_nodes import Nodes, Wait
-from kvmha.jobs.system_selection import selected
-from kvmha.operations.history import system_node
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
+from kvmha.jobs.nodes import Nodes, Wait
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.selection import selected
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.operations.cluster.history import on_node
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.history.query import Query, lines
+from kvmha.stack.history.store import Store
+from kvmha.stack.node_calls import vm_named
 
 _MOST = 3000  # entries; Salt limits the size of a response
 _SKEW = 5.0  # seconds
@@ -76,7 +76,7 @@ def _copies(nodes: Nodes, query: Query) -> tuple[list[Sequence[Entry]], list[str
         return dict.fromkeys(nodes.minions if answers else (), Wait.BRIEFLY)
 
     asked = nodes.master.world.now()
-    answers = nodes.try_until(waits, nodes.minions, system_node.read, query, _MOST + 1)
+    answers = nodes.try_until(waits, nodes.minions, on_node.read, query, _MOST + 1)
     answered, notes = nodes.master.world.now(), []
     for node, it in answers.items():
         if isinstance(it, Unknown):

@@ -5,10 +5,10 @@ from __future__ import annotations
 import time
 from dataclasses import dataclass
 
-from kvmha.calls.system_node_calls import Minion, looks
-from kvmha.history.entry import Entry
-from kvmha.history.query import Query
-from kvmha.notifications import system_history as history
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.history.query import Query
+from kvmha.stack.node_calls import Minion, looks
+from kvmha.stack.notifications import node_history
 
 
 @dataclass(frozen=True)
@@ -22,4 +22,4 @@ class Copy:
 @looks
 def read(_here: Minion, query: Query, most: int) -> Copy:
     """Return the last ``most`` entries that match ``query``."""
-    return Copy(time.time(), tuple(history.read(query)[-most:]))
+    return Copy(time.time(), tuple(node_history.read(query)[-most:]))

@@ -9,15 +9,14 @@ from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
-from kvmha.corosync import system_authkey as authkey
-from kvmha.corosync import system_node_key as node_key
-from kvmha.deployment.cluster_plan import KEY
-from kvmha.deployment.survey import Answers
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.operations.cluster_key.system_node import prove_key
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.cluster.key.on_node import prove_key
+from kvmha.operations.deployment.cluster_plan import KEY
+from kvmha.operations.deployment.survey import Answers
+from kvmha.stack.corosync import authkey, node_key
 
 _REPLACED = "authkey.replaced"  # the fingerprint of the key before the last rotation
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext, looks
-from kvmha.corosync import system_authkey as authkey
-from kvmha.corosync.system import AUTHKEY
+from kvmha.stack.corosync import authkey
+from kvmha.stack.corosync.corosync import AUTHKEY
+from kvmha.stack.node_calls import NodeContext, looks
 
 
 @looks

@@ -6,21 +6,21 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
-from kvmha.config_backup import system_master as backups
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.corosync import system_node_key as node_key
-from kvmha.deployment import restarts
-from kvmha.deployment.cluster_wide import SWITCH
-from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect
-from kvmha.operations.cluster_key import system_master as master_key
-from kvmha.operations.cluster_wide.system_node import plan_changes
-from kvmha.operations.key_rotation import system_node
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.cluster_wide.on_node import plan_changes
+from kvmha.operations.cluster.config_backup import on_master as backups
+from kvmha.operations.cluster.key import on_master as master_key
+from kvmha.operations.cluster.key_rotation import on_node
+from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment.cluster_wide import SWITCH
+from kvmha.stack.corosync import node_key
+from kvmha.stack.host import desired_restarts
 
 # Each node drops the old key when its own message comes back, without waiting for the others
 # (message_handler_req_exec_cfg_reconfig_crypto in cfg.c). See ADR 35.
@@ -54,7 +54,7 @@ def apply(
 def _work(job: Job, *, live: bool) -> Work:
     begun = _outstanding(job)
     if begun or not master_key.current(job.master, job.cluster):
-        seen = preflight.observe(job.master, job.cluster, job.pillar)
+        seen = system_survey.observe(job.master, job.cluster, job.pillar)
         master_key.refuse_other_key(job.master, job.cluster, seen.answers)
     refuse(list(_objections(job, begun, live=live)))
 
@@ -70,7 +70,9 @@ def _work(job: Job, *, live: bool) -> Work:
     text = "the pending key" if begun else "a new random key"
     where = "switch all nodes to" if live else "keep on the master"
     change = Change(Action.RUN, "corosync:authkey", None, f"{where} {text}", cost)
-    notes = [] if live else [f"the key takes effect after a cluster stop: {restarts.COMMAND}"]
+    notes = (
+        [] if live else [f"the key takes effect after a cluster stop: {desired_restarts.COMMAND}"]
+    )
     return Work(
         [Step(Plan((change,), impact=(_RISK,) if live else ()), rotate)],
         confirm=job.cluster.cluster.name,
@@ -102,7 +104,7 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
     for change in begun.changes:
         if not change.address.startswith("corosync:authkey"):
             yield f"deploy this first: {change.text()}"
-    if live and not all(job.ask_each(nodes, system_node.can_switch).values()):
+    if live and not all(job.ask_each(nodes, on_node.can_switch).values()):
         yield "this corosync version loads a new key only at startup (hint: omit live=True)"
 
 
@@ -111,12 +113,12 @@ def _switch(job: Job) -> None:
     members = job.snapshot.partitions[0].members
     nodes = [node.name for node in job.snapshot.nodes if node.runs_corosync]
     job.master.progress("writing corosync's key on all nodes")
-    keys = job.ask_each([node.name for node in job.cluster.nodes], system_node.write_key)
+    keys = job.ask_each([node.name for node in job.cluster.nodes], on_node.write_key)
     if len(set(keys.values())) > 1:
         raise KvmhaError("the nodes' pillars have different values of kvmha_authkey")
     job.master.progress("switching over")
-    job.ask_each([node for node in nodes if node in members][:1], system_node.reload)
-    job.ask_each(nodes, system_node.end_switch)
+    job.ask_each([node for node in nodes if node in members][:1], on_node.reload)
+    job.ask_each(nodes, on_node.end_switch)
     job.wait("quorate")
 
 

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
-from kvmha.corosync import system as corosync
-from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync import system_running as running
+from kvmha.stack.corosync import corosync, node_key, running
+from kvmha.stack.node_calls import NodeContext, acts, looks
 
 
 @looks

@@ -9,12 +9,12 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import milliseconds
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.network_work import system_node
-from kvmha.operations.network_work.system_node import LONGEST_OUTAGE, LONGEST_WORK, TOKEN
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.network_work import on_node
+from kvmha.operations.cluster.network_work.on_node import LONGEST_OUTAGE, LONGEST_WORK, TOKEN
 
 _DEFAULT, _MINUTE = 1800, 60
 _LIMITS = (
@@ -62,7 +62,7 @@ def _obstacles(job: Job) -> Iterator[str]:
 def _begin(job: Job, seconds: int) -> Work:
     refuse(list(_obstacles(job)))
     job.leader()  # refuses without quorum
-    answers = job.ask_each(_members(job), system_node.seconds_left)
+    answers = job.ask_each(_members(job), on_node.seconds_left)
     left = {name: answer or 0 for name, answer in answers.items()}
     seconds = seconds or max(left.values()) or _DEFAULT
     due = [name for name in left if not left[name] or abs(left[name] - seconds) > _MINUTE]
@@ -71,7 +71,7 @@ def _begin(job: Job, seconds: int) -> Work:
         return Work(notes=[f"network work is announced for another {minutes}", _LIMITS])
 
     def begin() -> None:
-        job.ask_each(due, system_node.begin, seconds)
+        job.ask_each(due, on_node.begin, seconds)
 
     plan = _plan(due, f"wait out outages of the network for the next {minutes}")
     return Work(
@@ -86,7 +86,7 @@ def _begin(job: Job, seconds: int) -> Work:
 def _end(job: Job) -> Work:
     heard = [node.name for node in job.snapshot.nodes if node.answered]
     refuse([] if heard else ["no node responds (hint: the announcement also ends by itself)"])
-    left = job.ask_each(heard, system_node.seconds_left)
+    left = job.ask_each(heard, on_node.seconds_left)
     due = [name for name in heard if left[name] is not None]
     silent = (name for name in _members(job) if name not in heard)
     notes = [f"{name} does not respond: an announcement there ends by itself" for name in silent]
@@ -94,7 +94,7 @@ def _end(job: Job) -> Work:
         return Work(notes=notes or ["no network work is announced"])
 
     def end() -> None:
-        job.ask_each(due, system_node.end)
+        job.ask_each(due, on_node.end)
 
     return Work(
         [Step(_plan(due, "return to the normal token timeout within 3 minutes"), end)],

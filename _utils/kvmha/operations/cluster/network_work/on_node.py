@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvmha.agents.scripts import script
-from kvmha.agents.state import RUN
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import format_cmap as corosync_cmap
-from kvmha.host.system import uptime
+from kvmha.stack.agents.scripts import script
+from kvmha.stack.agents.state import RUN
+from kvmha.stack.corosync import format_cmap as corosync_cmap
+from kvmha.stack.host.host import uptime
+from kvmha.stack.node_calls import NodeContext, acts, looks
 
 LONGEST_OUTAGE, LONGEST_WORK = 300, 8 * 3600  # seconds
 TOKEN = (LONGEST_OUTAGE + 60) * 1000  # the links need time to come up again

@@ -7,11 +7,11 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.notify.system_node import send_test
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.notify.on_node import send_test
 
 _HELP = "see docs/how-to/notifications.md"
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, acts
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY
 from kvmha.core.wait import eventually
-from kvmha.host import system_services as services
-from kvmha.notifications import system_outbox as outbox
-from kvmha.notifications.desired import UNIT, Settings
-from kvmha.notifications.system_delivery import TIMEOUT
+from kvmha.stack.host import services
+from kvmha.stack.node_calls import NodeContext, acts
+from kvmha.stack.notifications import outbox
+from kvmha.stack.notifications.desired import UNIT, Settings
+from kvmha.unattended.watcher.delivery import TIMEOUT
 
 
 @acts

@@ -10,19 +10,19 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from kvmha.core import printable
-from kvmha.corosync import quorum
-from kvmha.corosync.warnings import single_link
-from kvmha.deployment import failover_time
-from kvmha.fencing.schema import LOST, SBD
-from kvmha.first_pillar import host_loss
-from kvmha.resources import storage_watch, uplink_watch
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.desired import filesystem_with_backups
-from kvmha.vms.libvirt.migration_blockers import TPM_NEEDS
-from kvmha.vms.libvirt.migration_default import obstacle
-from kvmha.vms.schema import Vm
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import LOST, SBD
+from kvmha.model.vms import Vm
+from kvmha.operations.cluster.pillar_check import host_loss
+from kvmha.operations.deployment import failover_time
+from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync.warnings import single_link
+from kvmha.stack.resources import storage_watch, uplink_watch
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.desired import filesystem_with_backups
+from kvmha.stack.vms.libvirt.migration_blockers import TPM_NEEDS
+from kvmha.stack.vms.libvirt.migration_default import obstacle
 
 _SURVIVES, _FAILS = "Survives", "Does not survive"
 _SINGLE, _UNKNOWN = "Single points of failure", "Not known from the pillar"

@@ -5,12 +5,12 @@ from __future__ import annotations
 import sys
 from collections.abc import Collection, Iterator, Sequence
 
-from kvmha.corosync import quorum
-from kvmha.deployment.failover_time import levels_of
-from kvmha.fencing.schema import SBD
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import SBD
+from kvmha.model.vms import Vm
 from kvmha.observing.problems.capacity import unplaced
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.operations.deployment.failover_time import levels_of
+from kvmha.stack.corosync import quorum
 
 
 def keeps_quorum(rules: quorum.Rules, lost: Collection[str]) -> bool:

@@ -7,9 +7,9 @@ from dataclasses import asdict
 from typing import Any
 
 from kvmha.core import printable
-from kvmha.first_pillar.assessment import Assessment, assess
-from kvmha.pillar import system as pillar
-from kvmha.pillar.format_yaml import PillarLoader
+from kvmha.operations.cluster.pillar_check.assessment import Assessment, assess
+from kvmha.stack.pillar import system_files as pillar
+from kvmha.stack.pillar.format_yaml import PillarLoader
 
 _WARNINGS_OF_A_KIND = 3
 

@@ -12,25 +12,25 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from kvmha.config_backup.system_master import around_change
 from kvmha.core import files
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.deployment import restarts
 from kvmha.jobs.absence import dead, is_down, needs_start_delay
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, known
 from kvmha.observing.problems import guests, sickness
 from kvmha.observing.problems.stopping import resets
 from kvmha.observing.problems.waiting import waits_for_all
-from kvmha.operations.maintenance import system_node as maintenance_node
-from kvmha.operations.maintenance.system_master import busy_vms, end_command, is_held
-from kvmha.operations.shutdown.system_node import plan_stop_all, stop_all, stop_waiting
-from kvmha.operations.vm_tasks.system_node import vacate
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.cluster.shutdown.on_node import plan_stop_all, stop_all, stop_waiting
+from kvmha.operations.host.maintenance import on_node as maintenance_node
+from kvmha.operations.host.maintenance.on_master import busy_vms, end_command, is_held
+from kvmha.operations.vm.tasks.on_node import vacate
+from kvmha.stack.host import desired_restarts
 
 CHANGING = "stop.json"  # the record of a deployment's stop, on the master
 ABSENT = "stopped-without.json"
@@ -212,7 +212,9 @@ def _leave_out_dead(job: Job) -> list[str]:
     down = {*dead(job.snapshot), *recorded.hosts}
     absent = [it for it in job.away() if it in down and not job.snapshot.node(it).answered]
     job.leave_out(absent)
-    half = f"a deployment stopped the cluster, and was interrupted (hint: {restarts.COMMAND})"
+    half = (
+        f"a deployment stopped the cluster, and was interrupted (hint: {desired_restarts.COMMAND})"
+    )
     reasons = [half] if is_changing(job) else []
     for node in (node for node in job.snapshot.nodes if node.name not in absent):
         if job.snapshot.reason_of(node.name):

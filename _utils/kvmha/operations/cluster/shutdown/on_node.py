@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.corosync.system import cancel_wait_for_all
-from kvmha.operations.maintenance import system_standby as standby
+from kvmha.stack.corosync.corosync import cancel_wait_for_all
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.resources import system_standby as standby
 
 
 @acts

@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 from contextlib import suppress
 
-from kvmha.config_backup.system_master import store_of
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.cluster.config_backup.on_master import store_of
 
 
 def deleted_vms(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> dict[str, str]:

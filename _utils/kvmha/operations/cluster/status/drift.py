@@ -6,16 +6,16 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from kvmha.config_backup.system_node import history
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
-from kvmha.deployment import system_plan
-from kvmha.jobs import system_lock as lock
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.jobs import lock
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.cluster.config_backup.on_node import history
+from kvmha.operations.deployment import system_plan
 
 _DEPLOYED, _SEEN = "deployed.json", "drift.json"
 _LATEST = 1e11  # epoch seconds: a node may send a number that is no date

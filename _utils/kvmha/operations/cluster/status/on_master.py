@@ -9,22 +9,22 @@ from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import system_gather
-from kvmha.jobs import system_silence as silence
-from kvmha.jobs.system_nodes import SILENT, Nodes, Wait, is_silent
-from kvmha.migration.system_master_starts import failing_failovers
-from kvmha.observing.facts import system_agents
+from kvmha.jobs import fencing_ledger, gather, silence
+from kvmha.jobs.nodes import SILENT, Nodes, Wait, is_silent
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.master_pillar import doubtful
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.facts.figures import Figures
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.facts.system_figures import figures
 from kvmha.observing.problems.checks import status as status_of
-from kvmha.observing.views import explain_text, system_explain, system_fencing_history
+from kvmha.observing.readers import agents as readers_agents
+from kvmha.observing.readers.figures import figures
+from kvmha.observing.views import explain_text
 from kvmha.observing.views import support as views_support
 from kvmha.observing.views.explain import Placement
-from kvmha.observing.views.system_deleted import deleted_vms
-from kvmha.salt_adapter.master_pillar import doubtful
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.status import on_node
+from kvmha.operations.cluster.status.deleted import deleted_vms
+from kvmha.operations.vm.migration.starts import failing_failovers
 
 
 def observe(
@@ -46,10 +46,10 @@ def status(
 ) -> dict[str, Any]:
     """Return the cluster as plain data of ``Status``, and keep the history of fencing."""
     cluster = master.cluster(spec)[1]
-    path = system_fencing_history.path_of(master.opts["cachedir"], cluster.cluster.name)
+    path = fencing_ledger.path_of(master.opts["cachedir"], cluster.cluster.name)
     troubles: list[str] = []
     try:
-        known = system_fencing_history.read(path)
+        known = fencing_ledger.read(path)
     except KvmhaError as error:
         known = {}
         troubles.append(str(error))
@@ -62,7 +62,7 @@ def status(
     try:
         if not troubles:
             ledger = {it.node: it for it in cluster_status.ledger}
-            upkeep(Upkeep.RECORD, lambda: system_fencing_history.write(path, ledger))
+            upkeep(Upkeep.RECORD, lambda: fencing_ledger.write(path, ledger))
     except KvmhaError as error:
         troubles.append(str(error))
     data: dict[str, Any] = serialize.to_dict(cluster_status)
@@ -93,10 +93,10 @@ def explain(
         dcs = {it.dc for it in answers.values() if isinstance(it, Placement) and it.dc}
         return dict.fromkeys(nodes.minions.keys() - dcs, Wait.BRIEFLY) if dcs else {}
 
-    answers = nodes.try_until(waits, nodes.minions, system_explain.placement, str(vm))
+    answers = nodes.try_until(waits, nodes.minions, on_node.placement, str(vm))
     if not any(isinstance(it, Placement) and it.explanation for it in answers.values()):
         alive = [node for node, it in answers.items() if not is_silent(it)]
-        answers |= nodes.try_each(alive, system_explain.own_placement, str(vm))
+        answers |= nodes.try_each(alive, on_node.own_placement, str(vm))
     return explain_text.joined(vm, answers, [node for node, it in answers.items() if is_silent(it)])
 
 
@@ -117,7 +117,7 @@ def support(
         for node, it in answers.items()
     }
     versions |= {node: None for node, it in answers.items() if it == SILENT}
-    reports = nodes.try_each([node for node, it in versions.items() if it], system_agents.report)
+    reports = nodes.try_each([node for node, it in versions.items() if it], readers_agents.report)
     agents = {node: [it.reason] if isinstance(it, Unknown) else it for node, it in reports.items()}
     return views_support.facts(cluster, master.document(spec), versions) | {"agents": agents}
 
@@ -138,4 +138,4 @@ def _observe(
 ) -> Snapshot:
     nodes = Nodes.of(master, *master.cluster(spec), silent)
     aspects = aspects | {Aspect.COMPARISON, Aspect.SETTINGS} if drift else aspects
-    return system_gather.observe_cluster(nodes, aspects, all_drift=drift == "all", is_view=True)
+    return gather.observe_cluster(nodes, aspects, all_drift=drift == "all", is_view=True)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.observing.views.explain import Explanation, Placement, explain
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources.transition import system_simulation as simulation
+from kvmha.stack.node_calls import Minion, NodeContext, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources.transition import simulation
 
 
 def explained(runner: Runner, vm: str, here: str = "") -> Placement:

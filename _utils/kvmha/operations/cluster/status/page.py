@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core import files, serialize
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.problems.status import Status
 from kvmha.observing.views.page import needing_drawsvg, wording
 from kvmha.observing.views.page.overview import Overview
-from kvmha.observing.views.system_master_status import host_figures, status
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.status.on_master import host_figures, status
 
 
 def report_cluster(master: Master, path: str) -> dict[str, Any]:

@@ -7,13 +7,13 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.deployment.decisions import decisions
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.host_facts import HostFacts
-from kvmha.operations.storage_growth import system_node
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Growth, growth
+from kvmha.operations.cluster.storage_growth import on_node
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.stack.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Growth, growth
 
 
 def announce(job: Job, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
@@ -36,7 +36,7 @@ def apply(master: Master, kind: str, expect: str | None = None) -> dict[str, Any
     todo.plan.refuse_stale(expect)
     for host, layer in todo.work:
         master.progress(f"  {host} grows {layer.title}")
-        Nodes.of(master, *master.cluster(None)).ask_each([host], system_node.grow, layer)
+        Nodes.of(master, *master.cluster(None)).ask_each([host], on_node.grow, layer)
     return todo.plan.to_dict()
 
 
@@ -45,5 +45,5 @@ def _growth(master: Master, kind: str) -> Growth:
         raise KvmhaError(f"unknown kind {kind!r}", hint=f"use {FILESYSTEM} or {PHYSICAL_VOLUME}")
     pillar, cluster = master.cluster(None)
     nodes = Nodes.of(master, pillar, cluster)
-    seen = nodes.ask_each(master.in_service(cluster), system_node.layers)
+    seen = nodes.ask_each(master.in_service(cluster), on_node.layers)
     return growth(kind, [node.name for node in cluster.nodes], seen, decisions(master.run).growth)

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import os
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY
 from kvmha.core.wait import eventually
-from kvmha.storage import system as storage
-from kvmha.storage.growth import system_layers
-from kvmha.storage.growth.desired import PHYSICAL_VOLUME, Layer
-from kvmha.storage.lvm import system as lvm
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.storage import storage
+from kvmha.stack.storage.growth import layers as growth_layers
+from kvmha.stack.storage.growth.desired import PHYSICAL_VOLUME, Layer
+from kvmha.stack.storage.lvm import lvm
 
 _LONGEST = 3600.0  # seconds
 _WRITEBACK = 120.0  # seconds: GFS2 has its new size in the journal before it is in its place
@@ -21,7 +21,7 @@ _WRITEBACK = 120.0  # seconds: GFS2 has its new size in the journal before it is
 @looks
 def layers(here: NodeContext) -> list[Layer]:
     """Return the physical volumes and filesystems, with the sizes that the kernel has now."""
-    return system_layers.observe(here.runner, here.cluster)
+    return growth_layers.observe(here.runner, here.cluster)
 
 
 @acts
@@ -47,7 +47,7 @@ def grow(here: NodeContext, layer: Layer) -> None:
 def _command(here: NodeContext, filesystem: Filesystem, size: int) -> list[str]:
     """Return the command that grows ``filesystem`` to ``size`` bytes; GFS2 takes all there is."""
     device, mount = os.path.realpath(filesystem.device), filesystem.mount
-    blocks = str(size // system_layers.geometry_of(here.runner, filesystem).block)
+    blocks = str(size // growth_layers.geometry_of(here.runner, filesystem).block)
     match filesystem.type:
         case "ocfs2":
             return ["tunefs.ocfs2", "-S", device, blocks]

@@ -6,23 +6,22 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
-from kvmha.config_backup import system_master as backups
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Change, Plan
-from kvmha.corosync import system_authkey as authkey
-from kvmha.corosync import system_node_key as node_key
-from kvmha.corosync.system import AUTHKEY
-from kvmha.deployment.stages import rows
-from kvmha.deployment.steps import MasterStep
-from kvmha.deployment.survey import Answers
-from kvmha.jobs import system_preflight as preflight
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.migration import system_master as migration
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.cluster_key import system_master as cluster_key
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.config_backup import on_master as backups
+from kvmha.operations.cluster.key import on_master as cluster_key
+from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment.survey import Answers
+from kvmha.operations.vm.migration import on_master as migration
+from kvmha.stack.corosync import authkey, node_key
+from kvmha.stack.corosync.corosync import AUTHKEY
+from kvmha.stack.stages.stages import rows
+from kvmha.stack.stages.steps import MasterStep
 
 
 def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
@@ -31,7 +30,10 @@ def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str,
 
 
 def _work(job: Job) -> Work:
-    name, seen = job.cluster.cluster.name, preflight.observe(job.master, job.cluster, job.pillar)
+    name, seen = (
+        job.cluster.cluster.name,
+        system_survey.observe(job.master, job.cluster, job.pillar),
+    )
     nodes = {node: host for node, host in seen.answers.items() if host.was_node or host.key}
     if not nodes:
         refuse(texts(seen.failures))

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from kvmha.core.names import is_vm_resource, vm_name_of
-from kvmha.corosync.quorum import Partition
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Crm, Membership, Network, Schedule, Storage, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import BOTH, Event, Sample, events, hosts_of
 from kvmha.observing.problems import guests
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.corosync.quorum import Partition
 
 
 def addresses(spec: ClusterSpec) -> dict[str, str]:

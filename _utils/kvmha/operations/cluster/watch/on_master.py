@@ -6,15 +6,15 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import pause
-from kvmha.drills import system_records as drill_records
-from kvmha.drills.record import Record
-from kvmha.jobs import system_gather
-from kvmha.jobs.system_nodes import Nodes
+from kvmha.jobs import gather
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests
-from kvmha.observing.views.watch import changes, watch
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.watch import changes, watch
+from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.drills.record import Record
 
 _SHOWN = (
     LOCAL | guests.NEEDS | {Aspect.SCHEDULE, Aspect.ADOPTION, Aspect.FILESYSTEMS, Aspect.SBD_DISKS}
@@ -34,7 +34,7 @@ def follow(
 
     Ends after ``count`` looks, or with Ctrl-C. A node is given up ``silent`` seconds after the
     others. ``light`` looks touch no shared disk, and so see no heartbeat on a serial line. See
-    ``kvmha.observing.views.watch.watch``. Changes nothing.
+    ``kvmha.operations.cluster.watch.watch``. Changes nothing.
     """
     pillar, cluster = master.cluster(spec)
     nodes = Nodes.of(master, pillar, cluster, silent or cluster.deadlines.check / 1000)
@@ -42,7 +42,7 @@ def follow(
 
     def snapshot() -> Snapshot:
         master.run.absent.clear()  # a host that boots answers before it is a member
-        return system_gather.observe_cluster(nodes, aspects)
+        return gather.observe_cluster(nodes, aspects)
 
     looks = watch.follow(
         snapshot,

@@ -11,12 +11,12 @@ from typing import Any, TextIO
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import utc
-from kvmha.drills.record import WRONG, Record
 from kvmha.observing.facts.aspects import Aspect, Hypervisor
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Event
 from kvmha.observing.problems import guests
-from kvmha.observing.views.watch import changes
+from kvmha.operations.cluster.watch import changes
+from kvmha.operations.drills.record import WRONG, Record
 
 _LOG_LINES = 500
 _CLOCK, _MOMENT = "%H:%M:%S", "%Y-%m-%dT%H:%M:%SZ"
@@ -173,7 +173,7 @@ def _screen(title: str, out: TextIO) -> Iterator[Show]:
 def _rich(out: TextIO) -> tuple[Any, Any, Any]:
     try:
         rich = import_module("rich.console"), import_module("rich.live")
-        frame = import_module("kvmha.observing.views.watch.frame")
+        frame = import_module("kvmha.operations.cluster.watch.frame")
     except ImportError:
         raise KvmhaError(
             "the full-screen view requires the Python library rich, which is not installed",

@@ -7,11 +7,10 @@ from typing import Any
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.drills.faults import format_packet_filter as packet_filter
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.faults.format_packet_filter import Peer
-from kvmha.drills.faults.healing import Piece
-from kvmha.drills.faults.system_fault import Facts, Here, Prepared
+from kvmha.operations.drills.faults import format_packet_filter, kinds
+from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
+from kvmha.operations.drills.faults.format_packet_filter import Peer
+from kvmha.operations.drills.faults.healing import Piece
 
 # `iptables` may be the one that writes to nftables, on a kernel that has the old tables alone.
 _IPTABLES = {4: ("iptables", "iptables-legacy"), 6: ("ip6tables", "ip6tables-legacy")}
@@ -22,7 +21,7 @@ def prepare(here: Here, arguments: Facts) -> Prepared:
     """Look at what cuts this node off ``peers`` (others, all of them) on ``links`` (all)."""
     peers = arguments.get("peers", ())
     links = arguments.get("links", ())
-    cut = faults.addresses(here.spec, here.node, peers, links)
+    cut = kinds.addresses(here.spec, here.node, peers, links)
     if not cut:
         raise KvmhaError(
             f"there is nothing to cut {here.node} off from", hint="see nodes[].links in the pillar"
@@ -33,14 +32,18 @@ def prepare(here: Here, arguments: Facts) -> Prepared:
 def prepare_peers(here: Here, added: Sequence[Peer]) -> Prepared:
     """Look at what drops the packets of ``added`` peers too, beside those dropped already."""
     before = [
-        packet_filter.peer(text) for facts in here.standing for text in facts.get("peers", ())
+        format_packet_filter.peer(text)
+        for facts in here.standing
+        for text in facts.get("peers", ())
     ]
     peers = list(dict.fromkeys([*before, *added]))
     programs = _choose(here.runner, peers)
     facts: dict[str, Any] = {"peers": [str(peer) for peer in peers], "programs": programs}
     named = ", ".join(map(str, added))
     heal = (
-        packet_filter.nft_heal() if programs == ["nft"] else packet_filter.iptables_heal(programs)
+        format_packet_filter.nft_heal()
+        if programs == ["nft"]
+        else format_packet_filter.iptables_heal(programs)
     )
     piece = Piece(f"cuts of {' and '.join(programs)}", heal)
     return Prepared(facts, (f"drop packets from and to {named} ({programs[0]})",), (piece,))
@@ -51,11 +54,11 @@ def put(here: Here, facts: Facts) -> None:
     peers = _peers(facts)
     for program in facts.get("programs", ()):
         if program == "nft":
-            here.runner.run(["nft", "-f", "-"], stdin=packet_filter.nft_rules(peers))
+            here.runner.run(["nft", "-f", "-"], stdin=format_packet_filter.nft_rules(peers))
             continue
         listed = here.runner.run([program, *_LOCK, "-S"]).stdout
-        text = packet_filter.iptables_rules(
-            _of_program(program, peers), packet_filter.iptables_jumps(listed)
+        text = format_packet_filter.iptables_rules(
+            _of_program(program, peers), format_packet_filter.iptables_jumps(listed)
         )
         here.runner.run(_restore(program), stdin=text)
 
@@ -67,10 +70,10 @@ def in_force(runner: Runner, facts: Facts) -> bool:
 
 def _holds(runner: Runner, program: str, peers: Sequence[Peer]) -> bool:
     if program == "nft":
-        argv = ["nft", "list", "table", "inet", packet_filter.TABLE]
-        return packet_filter.nft_holds(runner.run(argv, ok=None).stdout, peers)
+        argv = ["nft", "list", "table", "inet", format_packet_filter.TABLE]
+        return format_packet_filter.nft_holds(runner.run(argv, ok=None).stdout, peers)
     listed = runner.run([program, *_LOCK, "-S"], ok=None).stdout
-    return packet_filter.iptables_holds(listed, _of_program(program, peers))
+    return format_packet_filter.iptables_holds(listed, _of_program(program, peers))
 
 
 def _choose(runner: Runner, peers: Sequence[Peer]) -> list[str]:
@@ -79,14 +82,14 @@ def _choose(runner: Runner, peers: Sequence[Peer]) -> list[str]:
     ``nft --check`` has the kernel try the whole transaction and drop it.
     """
     errors: list[str] = []
-    if _works(runner, ["nft", "--check", "-f", "-"], errors, packet_filter.nft_rules(peers)):
+    if _works(runner, ["nft", "--check", "-f", "-"], errors, format_packet_filter.nft_rules(peers)):
         return ["nft"]
     programs = []
     for version in sorted({peer.version for peer in peers}):
         working = (
             name
             for name in _IPTABLES[version]
-            if _works(runner, _restore(name), errors, packet_filter.iptables_probe())
+            if _works(runner, _restore(name), errors, format_packet_filter.iptables_probe())
         )
         program = next(working, None)
         if program is None:
@@ -114,7 +117,7 @@ def _works(
 
 
 def _peers(facts: Facts) -> list[Peer]:
-    return [packet_filter.peer(text) for text in facts.get("peers", ())]
+    return [format_packet_filter.peer(text) for text in facts.get("peers", ())]
 
 
 def _of_program(program: str, peers: Sequence[Peer]) -> list[Peer]:

@@ -18,11 +18,10 @@ from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
-from kvmha.disks.system_blockdev import lock
-from kvmha.drills.faults import healing
-from kvmha.drills.faults.healing import FOLDER, UNIT, Piece
-from kvmha.host import system as host
-from kvmha.host import system_services as services
+from kvmha.operations.drills.faults import healing
+from kvmha.operations.drills.faults.healing import FOLDER, UNIT, Piece
+from kvmha.stack.disks.blockdev import lock
+from kvmha.stack.host import host, services
 
 _TIMERS = f"{UNIT}-heal-*"
 # A fault that is made in the last moment would be healed in the middle.

@@ -17,14 +17,13 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.runner import Runner
-from kvmha.drills.faults import healing
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.faults import system_cuts as cuts
-from kvmha.drills.faults.format_packet_filter import Peer
-from kvmha.drills.faults.healing import Piece
-from kvmha.drills.faults.system_fault import Facts, Here, Prepared
-from kvmha.storage.iscsi import desired as iscsi_desired
-from kvmha.storage.iscsi import system as iscsi
+from kvmha.operations.drills.faults import cuts, healing
+from kvmha.operations.drills.faults import kinds as faults
+from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
+from kvmha.operations.drills.faults.format_packet_filter import Peer
+from kvmha.operations.drills.faults.healing import Piece
+from kvmha.stack.storage.iscsi import desired as iscsi_desired
+from kvmha.stack.storage.iscsi import iscsi
 
 _SYS = Path("/sys/class/block")
 # Tables without secrets (crypt has a key) and without state (a mirror has a log).

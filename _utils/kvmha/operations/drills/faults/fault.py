@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.drills.faults.healing import FOLDER, Piece
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.drills.faults.healing import FOLDER, Piece
 
 Facts = Mapping[str, Any]
 

@@ -9,16 +9,11 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.faults import system_cuts as cuts
-from kvmha.drills.faults import system_disks as disks
-from kvmha.drills.faults import system_machine as machine
-from kvmha.drills.faults import system_migration as migration
-from kvmha.drills.faults import system_processes as processes
-from kvmha.drills.faults.healing import FOLDER
-from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
-from kvmha.drills.faults.system_fault import Here, Kind
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.drills.faults import cuts, disks, kinds, machine, migration, processes
+from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
+from kvmha.operations.drills.faults.fault import Here, Kind
+from kvmha.operations.drills.faults.healing import FOLDER
 
 _CUT = Kind(cuts.prepare, cuts.put, cuts.in_force)
 KINDS: Mapping[str, Kind] = {
@@ -59,7 +54,7 @@ def inject(
     arguments, Refused without a timer, KvmhaError when it is not in force afterwards. What was
     half made then is healed with the rest.
     """
-    values = faults.read(spec, node, fault, arguments)
+    values = kinds.read(spec, node, fault, arguments)
     kind, dead_man = KINDS[fault], DeadMan(runner, folder)
     if test:
         ready = kind.prepare(_here(dead_man, spec, node, dead_man.state()), values)
@@ -161,7 +156,7 @@ def _result(
     return {
         "fault": fault,
         "does": list(does),
-        "heals": faults.FAULTS[fault].heals,
+        "heals": kinds.FAULTS[fault].heals,
         "in_force": in_force,
         "fires_in": round(left, 1),
     }

@@ -13,9 +13,9 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import milliseconds, nearest, size_bytes
-from kvmha.drills.schema import NEEDED
-from kvmha.spec import devices
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import devices
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import NEEDED
 
 # Daemon (the name of its program) -> units that may run it, and can be started. dlm_controld is
 # Pacemaker's, too; sbd.service starts with corosync alone (RefuseManualStart).

@@ -15,11 +15,10 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import size
 from kvmha.core.wait import eventually
-from kvmha.drills.faults import healing, scripts
-from kvmha.drills.faults.healing import UNIT, Piece
-from kvmha.drills.faults.system_fault import Facts, Here, Prepared
-from kvmha.host import system as host
-from kvmha.host import system_services as services
+from kvmha.operations.drills.faults import healing, scripts
+from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
+from kvmha.operations.drills.faults.healing import UNIT, Piece
+from kvmha.stack.host import host, services
 
 _FREEZE = f"{UNIT}-freeze.service"
 _DOWN = f"{UNIT}-down.service"

@@ -5,10 +5,10 @@ from __future__ import annotations
 import shlex
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills.faults import system_processes as processes
-from kvmha.drills.faults.healing import Piece
-from kvmha.drills.faults.system_fault import Facts, Here, Prepared
-from kvmha.drills.system import move_command
+from kvmha.operations.drills.faults import processes
+from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
+from kvmha.operations.drills.faults.healing import Piece
+from kvmha.operations.drills.system_orders import move_command
 
 _VIRSH = "virsh --quiet --connect qemu:///system"
 _BEGINS_WITHIN = 120  # seconds

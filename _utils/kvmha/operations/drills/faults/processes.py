@@ -13,12 +13,12 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
-from kvmha.drills.faults import healing
-from kvmha.drills.faults.healing import Piece
-from kvmha.drills.faults.kinds import CLUSTER_UNITS, DAEMONS, RESTARTABLE
-from kvmha.drills.faults.system_fault import Facts, Here, Prepared
-from kvmha.host import system_services as services
-from kvmha.host.system_processes import link, name, processes
+from kvmha.operations.drills.faults import healing
+from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
+from kvmha.operations.drills.faults.healing import Piece
+from kvmha.operations.drills.faults.kinds import CLUSTER_UNITS, DAEMONS, RESTARTABLE
+from kvmha.stack.host import services
+from kvmha.stack.host.processes import link, name, processes
 
 _PROC = Path("/proc")
 _COMM = 15  # the kernel keeps so many characters of a name

@@ -6,8 +6,8 @@ imported when one is asked for.
 
 from __future__ import annotations
 
-from kvmha.drills.record import Record
 from kvmha.observing.views.page import needing_drawsvg
+from kvmha.operations.drills.record import Record
 
 
 def html(record: Record) -> str:
@@ -16,5 +16,5 @@ def html(record: Record) -> str:
     Raises KvmhaError when drawsvg is not installed.
     """
     with needing_drawsvg():
-        from kvmha.drills.report import page  # noqa: PLC0415 - an optional library
+        from kvmha.operations.drills.report import page  # noqa: PLC0415 - an optional library
     return page.of_record(record)

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 import drawsvg as draw
 
-from kvmha.drills.record import Absence, Record
-from kvmha.drills.report import facts
 from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, text
+from kvmha.operations.drills.record import Absence, Record
+from kvmha.operations.drills.report import facts
 
 _ROW = 58.0
 

@@ -5,15 +5,12 @@ from __future__ import annotations
 import ipaddress
 from dataclasses import dataclass
 
-from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.drills.outcome import has_partitions
-from kvmha.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.observing.facts import timeline
-from kvmha.observing.facts.aspects import (
-    Crm,
-    Host,
-)
+from kvmha.observing.facts.aspects import Crm, Host
 from kvmha.observing.views.page.wording import counted, standing_of
+from kvmha.operations.drills.outcome import has_partitions
+from kvmha.operations.drills.record import WRONG, Absence, Record, StepRecord
+from kvmha.stack.corosync.quorum import Outcome, Partition
 
 _LATE = 5.0  # seconds by which an answer may be late
 

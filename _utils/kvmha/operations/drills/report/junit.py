@@ -10,9 +10,9 @@ import re
 
 from lxml import etree
 
-from kvmha.drills.record import WRONG, Record
-from kvmha.drills.report import facts
 from kvmha.observing.views.page import wording
+from kvmha.operations.drills.record import WRONG, Record
+from kvmha.operations.drills.report import facts
 
 _ENDED = "The drill ran to its end and the cluster is healed"
 _FORBIDDEN = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")  # XML 1.0, Char

@@ -12,12 +12,12 @@ from typing import Any
 
 import drawsvg as draw
 
-from kvmha.corosync.quorum import Cut
-from kvmha.drills.record import Record
-from kvmha.drills.report import facts
 from kvmha.observing.facts import timeline
 from kvmha.observing.views.page import palette
 from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, shortened, text
+from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.report import facts
+from kvmha.stack.corosync.quorum import Cut
 
 _AXIS = 34.0
 _LANE = 42.0

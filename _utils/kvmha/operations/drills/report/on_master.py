@@ -6,10 +6,10 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
-from kvmha.drills import report as drill_report
-from kvmha.drills import system_records as drill_records
-from kvmha.drills.report import junit as drill_junit
-from kvmha.drills.report import text as report_text
+from kvmha.operations.drills import report as drill_report
+from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.drills.report import junit as drill_junit
+from kvmha.operations.drills.report import text
 
 
 def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str, Any]:
@@ -23,7 +23,7 @@ def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str
     for target, make in targets.items():
         files.write(target, make(record))
     return {
-        "text": report_text.of_record(record),
+        "text": text.of_record(record),
         "drill": record.id,
         "verdict": record.verdict,
         "healed": record.healed,

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.corosync.quorum import Outcome
-from kvmha.drills.record import Record
-from kvmha.drills.report import bars, facts, lanes, template
 from kvmha.observing.views.page import key, topology, wording
 from kvmha.observing.views.page.html import HEADS, besides, filled, inline, node_rows
 from kvmha.observing.views.page.topology import Scene
+from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.report import bars, facts, lanes, template
+from kvmha.stack.corosync.quorum import Outcome
 
 _KINDS = {
     "passed": "good",

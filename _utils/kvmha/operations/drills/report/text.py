@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.drills.record import WRONG, Record, StepRecord
-from kvmha.drills.report import facts
 from kvmha.observing.views.page import wording
+from kvmha.operations.drills.record import WRONG, Record, StepRecord
+from kvmha.operations.drills.report import facts
 
 
 def of_record(record: Record) -> str:

@@ -10,33 +10,33 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.deployment import cluster_plan, restarts
-from kvmha.deployment.stages import before_start, steps
-from kvmha.host.desired_runtime import UPKEEP
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs import system_preflight as preflight
+from kvmha.jobs import excuses
 from kvmha.jobs.absence import needs_start_delay
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, command_line, run
-from kvmha.jobs.system_sick_vms import beside_sick_vms
-from kvmha.jobs.system_states import require_states
-from kvmha.migration.system_master import failing_moves
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.checks import problems as problems_of
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.filesystem_removal.system_node import on_cluster_mounts
-from kvmha.operations.maintenance import system_node
-from kvmha.operations.vm_tasks.system_node import make_way, vacate
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.tasks.record import cancellation, gives_way, is_task
+from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.cluster.filesystem_removal.on_node import on_cluster_mounts
+from kvmha.operations.deployment import cluster_plan, system_survey
+from kvmha.operations.deployment.system_states import require_states
+from kvmha.operations.host.maintenance import on_node
+from kvmha.operations.vm.migration.on_master import failing_moves
+from kvmha.operations.vm.tasks.on_node import make_way, vacate
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.host.desired_runtime import UPKEEP
+from kvmha.stack.stages.stages import before_start, steps
+from kvmha.stack.vms.tasks.record import cancellation, gives_way, is_task
 
 NEEDS = gates.gate("vms").needs | {Aspect.AUTHKEY, Aspect.REDUNDANCY}  # for a host to leave
 
@@ -94,7 +94,7 @@ def _end(job: Job, node: str) -> Work:
         return Work(notes=[f"{node} is not in maintenance"])
     job.leave_out(set(job.away()) - {node})  # a host that is down must not keep this one out
     if any(other.runs_pacemaker and other.is_quorate for other in job.snapshot.nodes):
-        back = job.ask(job.leader(), system_node.plan_standby, [node], reason="")
+        back = job.ask(job.leader(), on_node.plan_standby, [node], reason="")
     else:
         back = _regaining_quorum(job, node)
     ended = (cancellation(vm, work) for _, vm, work in _in_the_way(job, back))
@@ -141,12 +141,12 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
     observed, is_member, reasons = job.snapshot.node(node), job.snapshot.is_member(node), []
     if is_member:
         away = job.away()
-        if not restarts.keeps_quorum(job.cluster, node, *away):
+        if not desired_restarts.keeps_quorum(job.cluster, node, *away):
             reasons.append(f"the other nodes would lose quorum without {', '.join([node, *away])}")
         reasons += [*job.undeployed_votes(), *obstacles(job, node), *_unmounted_under(job, node)]
         reasons += texts(problems_of(job.cluster, combined(job.cluster, job.snapshot), ("key",)))
     try:
-        todo = job.ask(job.leader(without=[node]), system_node.plan_standby, [node], reason)
+        todo = job.ask(job.leader(without=[node]), on_node.plan_standby, [node], reason)
         if is_member and not job.snapshot.is_parked(node):
             reasons += failing_moves(job, todo, waited_for=_jobs(job, node))
     except KvmhaError as error:
@@ -163,7 +163,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
         () if is_held(job, node) else (Change(Action.RUN, f"cluster:{node}.stop", None, text),)
     )
     title = f"{node}: stopping the cluster services"
-    leave = Step(stop, lambda: job.ask(node, system_node.hold), title, "vms" if is_member else "")
+    leave = Step(stop, lambda: job.ask(node, on_node.hold), title, "vms" if is_member else "")
     return [*_ending_jobs(job, node), empty, leave]
 
 
@@ -232,7 +232,7 @@ def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
         delay = needs_start_delay(job.snapshot, node)
         after = ", after any SBD start delay" if delay else ""
         job.master.progress(f"{node}: starting the cluster services{after}")
-        job.ask(node, system_node.start, delay=delay)
+        job.ask(node, on_node.start, delay=delay)
 
     change = Change(Action.RUN, f"cluster:{node}.start", None, "start corosync, SBD and Pacemaker")
     starts = Plan(() if job.snapshot.node(node).runs_pacemaker else (change,))
@@ -270,10 +270,10 @@ def _catch_up(job: Job, node: str) -> None:
 
 def _install_services(job: Job, node: str) -> Plan:
     """Give the running ``node`` the services that it lacks, such as those for the boot."""
-    todo = job.ask(node, system_node.plan_services)
+    todo = job.ask(node, on_node.plan_services)
     others = sorted(set(job.master.in_service(job.cluster)) - {node})
-    is_deployed = todo and any(not job.ask(name, system_node.plan_services) for name in others)
-    return job.ask(node, system_node.install_services, todo.digest) if is_deployed else Plan()
+    is_deployed = todo and any(not job.ask(name, on_node.plan_services) for name in others)
+    return job.ask(node, on_node.install_services, todo.digest) if is_deployed else Plan()
 
 
 def _record_memory(job: Job, node: str) -> Plan:
@@ -283,7 +283,7 @@ def _record_memory(job: Job, node: str) -> Plan:
     """
 
     def due(name: str) -> tuple[Change, ...]:
-        return job.ask(name, system_node.plan_memory).changes
+        return job.ask(name, on_node.plan_memory).changes
 
     hosts = job.master.in_service(job.cluster)
     if not due(node) or all(any(it.old is None for it in due(name)) for name in hosts):
@@ -295,7 +295,7 @@ def _record_memory(job: Job, node: str) -> Plan:
 def _standby(job: Job, node: str, reason: str) -> Plan:
     """Begin or end the standby. VMs may have moved since the preview, so it is planned again."""
     leader = job.leader(without=[node])
-    todo = job.ask(leader, system_node.plan_standby, [node], reason)
+    todo = job.ask(leader, on_node.plan_standby, [node], reason)
     todo.refuse_above(job.allowed, job.command)
     for host, vm, _ in () if reason else _in_the_way(job, todo):
         job.ask(host, make_way, vm)
@@ -303,7 +303,7 @@ def _standby(job: Job, node: str, reason: str) -> Plan:
         text = f"{node} stays in standby, because VMs would move to it:"
         raise Refused("\n".join([text, *reasons]), hint=f"fix that, then: {job.command}")
     job.announce(todo)
-    return job.ask(leader, system_node.set_standby, [node], reason, todo.digest)
+    return job.ask(leader, on_node.set_standby, [node], reason, todo.digest)
 
 
 def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
@@ -311,7 +311,7 @@ def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
 
     Raises Refused where the others lack them, too: the node would join with other settings.
     """
-    seen = preflight.observe(job.master, job.cluster, job.pillar, needed=node)
+    seen = system_survey.observe(job.master, job.cluster, job.pillar, needed=node)
     if problems := texts(problem for problem in seen.failures if problem.place == node):
         raise Refused("\n".join(problems))
     parts = cluster_plan.parts(before_start(steps(job.cluster)), seen.answers)

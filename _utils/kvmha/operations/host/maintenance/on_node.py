@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.fencing.system_start_delay import start_delay
-from kvmha.operations.maintenance import system_services as services
-from kvmha.operations.maintenance import system_standby as standby
-from kvmha.resources import system_room
+from kvmha.stack.fencing.start_delay import start_delay
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import cluster_services
+from kvmha.stack.resources import system_room
+from kvmha.stack.resources import system_standby as standby
 
 
 @looks
@@ -33,13 +33,13 @@ def plan_turns(here: NodeContext, hosts: Sequence[str]) -> dict[str, Plan]:
 @acts
 def stop_pacemaker(here: NodeContext) -> None:
     """Stop Pacemaker but not corosync; Refused while resources are active here."""
-    services.stop_pacemaker(here.runner, here.node)
+    cluster_services.stop_pacemaker(here.runner, here.node)
 
 
 @acts
 def hold(here: NodeContext) -> None:
     """Stop and mask the cluster services; Refused while resources are active here."""
-    services.hold(here.runner, here.node)
+    cluster_services.hold(here.runner, here.node)
 
 
 @acts
@@ -49,9 +49,9 @@ def start(here: NodeContext, *, delay: bool) -> None:
     SBD's start ``delay`` may be skipped only if nobody is fencing this node.
     """
     with start_delay(here.runner, skip=not delay):
-        services.release(here.runner)
+        cluster_services.release(here.runner)
         here.minion.salt["kvmha.services_apply"](here.minion.document)
-    services.wait_online(here.runner, here.cluster, here.node)
+    cluster_services.wait_online(here.runner, here.cluster, here.node)
 
 
 @looks

@@ -7,23 +7,23 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import texts
 from kvmha.core.plan import Action, Change, Placement, Plan
 from kvmha.core.values import age
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_nodes import is_silent
-from kvmha.jobs.system_runner import Step, Work, in_sequence, perform, run
-from kvmha.jobs.system_sick_vms import beside_sick_vms
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.nodes import is_silent
+from kvmha.jobs.runner import Step, Work, in_sequence, perform, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
-from kvmha.migration.system_master_starts import failing_returns
 from kvmha.observing.problems import sickness
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.maintenance import system_master as maintenance
-from kvmha.operations.maintenance.system_node import plan_turns
-from kvmha.operations.patch.system_node import REBOOT, boot_id, plan_updates, reboot, update
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.host.maintenance import on_master as maintenance
+from kvmha.operations.host.maintenance.on_node import plan_turns
+from kvmha.operations.host.patch.on_node import REBOOT, boot_id, plan_updates, reboot, update
+from kvmha.operations.vm.migration.starts import failing_returns
 
 _REASON = "patch"
 _WINDOW = "after the first host, those that would not finish by {:%Y-%m-%d %H:%M} are skipped"

@@ -7,16 +7,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.host import system_packages as packages
-from kvmha.host import system_services as services
-from kvmha.host import system_zypper as zypper
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.stack.host import host, packages, services, zypper
+from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 REBOOT = "host:reboot"
 _FLAGS = ("run/reboot-needed", "run/reboot-required")  # of libzypp, and of Debian's packages

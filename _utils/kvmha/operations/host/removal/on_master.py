@@ -15,26 +15,26 @@ from kvmha.core.errors import Refused, texts
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.unknown import Unknown
-from kvmha.deployment import restarts
-from kvmha.fencing.desired_watchdog import reset
-from kvmha.jobs import system_incidents as incidents
+from kvmha.jobs import incidents
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.system_health import observe
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes, Wait, is_silent
-from kvmha.jobs.system_runner import Step, perform, preview
-from kvmha.migration.system_master import failing_moves
+from kvmha.jobs.health import observe
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes, Wait, is_silent
+from kvmha.jobs.runner import Step, perform, preview
+from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import BASIC, Aspect, Membership
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.maintenance.system_master import NEEDS, obstacles
-from kvmha.operations.maintenance.system_node import plan_standby, set_standby
-from kvmha.operations.node_removal.system_node import Departure, depart, former_ids, plan_departure
-from kvmha.operations.vm_tasks.system_node import listed
-from kvmha.pillar.warnings import implied_pins
-from kvmha.salt_adapter import system_members as members
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.tasks.record import RUNNING, busy, is_blocking
+from kvmha.operations.host.maintenance.on_master import NEEDS, obstacles
+from kvmha.operations.host.maintenance.on_node import plan_standby, set_standby
+from kvmha.operations.host.removal.on_node import Departure, depart, former_ids, plan_departure
+from kvmha.operations.vm.migration.on_master import failing_moves
+from kvmha.operations.vm.tasks.on_node import listed
+from kvmha.stack.fencing.desired_watchdog import reset
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.pillar.warnings import implied_pins
+from kvmha.stack.vms.tasks.record import RUNNING, busy, is_blocking
 
 _RETIRED = "retired_ids.json"
 
@@ -240,7 +240,7 @@ def _too_many(job: Job) -> Iterator[str]:
     away = job.away()
     views = (node.crm for node in job.snapshot.nodes if node.is_quorate)
     in_use = any(isinstance(view, Unknown) or view.resources for view in views)
-    if in_use and away and not restarts.keeps_quorum(job.cluster, *away):
+    if in_use and away and not desired_restarts.keeps_quorum(job.cluster, *away):
         yield (
             f"the cluster would lose quorum until {', '.join(away)} have joined (hint: add fewer"
             " nodes in one run)"

@@ -10,35 +10,32 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import Minion, NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.corosync import format_conf as corosync_conf
-from kvmha.corosync import system as corosync
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing.system_watchdog import nowayout
-from kvmha.host import system_boot as boot
-from kvmha.host import system_runtime as runtime
-from kvmha.host import system_services as services
-from kvmha.host import system_timer
-from kvmha.monitoring.desired import METRICS
-from kvmha.notifications import system as notifications
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import HALTED
-from kvmha.observing.facts.system_incidents import power_cuts
-from kvmha.operations.maintenance import system_services
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib.address import address
-from kvmha.resources.transition.system import plain, transition
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.desired import DIRECTORY_ERROR
-from kvmha.vm_backup.desired import TIMER as BACKUPS
-from kvmha.vms.libvirt import desired_migration
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.libvirt.system_openssh import Ssh
+from kvmha.observing.readers.incidents import power_cuts
+from kvmha.stack.corosync import corosync
+from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.fencing import sbd
+from kvmha.stack.fencing.watchdog import nowayout
+from kvmha.stack.host import boot, runtime, services
+from kvmha.stack.host import timer as host_timer
+from kvmha.stack.monitoring.desired import METRICS
+from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
+from kvmha.stack.notifications import notifications
+from kvmha.stack.pacemaker import cluster_services, pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib.address import address
+from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR
+from kvmha.stack.vm_backup.desired import TIMER as BACKUPS
+from kvmha.stack.vms.libvirt import desired_migration
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.openssh import Ssh
 
 NODE = "cib:node/"
 _UNITS = ("pacemaker", "corosync-qdevice", "corosync", "sbd", "o2cb")
@@ -104,11 +101,11 @@ def paused(runner: Runner) -> list[str]:
 
 def leave(runner: Runner, name: str, migration_user: str = "") -> None:
     """Stop the cluster here for good. corosync.conf goes last: by it the next run continues."""
-    system_services.refuse_reset(name)  # before the expected votes change
+    cluster_services.refuse_reset(name)  # before the expected votes change
     _keep_quorum(runner, name)
-    system_services.stop(runner, name)
+    cluster_services.stop(runner, name)
     boot.remove(runner)
-    system_services.release(runner)
+    cluster_services.release(runner)
     there = [unit for unit, state in services.show(runner, _UNITS).items() if state[0] == "loaded"]
     runner.run(["systemctl", "disable", *there])
     runner.run(["systemctl", "stop", "o2cb"], ok=None)
@@ -123,7 +120,7 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
 def remove_own_services(runner: Runner, root: Path = Path("/")) -> None:
     """Stop and delete the timers and the watcher, and then the code that they run."""
     for timer in (METRICS, BACKUPS):
-        system_timer.remove(runner, timer, root)
+        host_timer.remove(runner, timer, root)
     files.remove(files.below(root, DIRECTORY_ERROR))
     notifications.remove(runner, root)
     runtime.remove(root)

@@ -10,25 +10,24 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
-from kvmha.deployment import restarts
-from kvmha.deployment.decisions import Move
-from kvmha.jobs import system_excuses as excuses
-from kvmha.jobs import system_incidents as incidents
-from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.jobs.system_runner import Step, perform
-from kvmha.jobs.system_states import leader_of_run
-from kvmha.migration.moves import moves
-from kvmha.migration.system_master import check_moves
-from kvmha.migration.system_master_starts import failing_returns
+from kvmha.jobs import excuses, incidents
+from kvmha.jobs.health import latest
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.runner import Step, perform
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import allowance
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.maintenance.system_node import plan_standby
-from kvmha.operations.rolling_restart import system_node
-from kvmha.salt_adapter.modules import allowance
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.operations.deployment.decisions import Move
+from kvmha.operations.deployment.system_states import leader_of_run
+from kvmha.operations.host.maintenance.on_node import plan_standby
+from kvmha.operations.host.rolling_restart import on_node
+from kvmha.operations.vm.migration.moves import moves
+from kvmha.operations.vm.migration.on_master import check_moves
+from kvmha.operations.vm.migration.starts import failing_returns
+from kvmha.stack.host import desired_restarts
 
 _NEEDS = gates.gate("vms").needs
 
@@ -54,19 +53,19 @@ def apply(
     pillar, cluster = master.cluster(spec)
     todo, nodes = _plans(master, pillar, cluster)
     todo.refuse_stale(expect)
-    turns = list(filter(None, map(restarts.node_of, todo.changes)))
+    turns = list(filter(None, map(desired_restarts.node_of, todo.changes)))
     if turns:
         _restart(Job.of(master, spec, _NEEDS), {node: nodes[node] for node in turns})
-    if restarts.shortens(todo):
+    if desired_restarts.shortens(todo):
         leader, allow = leader_of_run(master, pillar, cluster), allowance(master.pillar).to_dict()
-        Nodes.of(master, pillar, cluster).ask(leader, system_node.shorten_wait, allow)
+        Nodes.of(master, pillar, cluster).ask(leader, on_node.shorten_wait, allow)
     return replace(todo, impact=()).to_dict()
 
 
 def _plans(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dict[str, Plan]]:
     """Return the plan of the cluster, and those of its nodes."""
     names = master.in_service(cluster)
-    nodes = Nodes.of(master, pillar, cluster).ask_each(names, system_node.plan_restart)
+    nodes = Nodes.of(master, pillar, cluster).ask_each(names, on_node.plan_restart)
     return of_nodes(master, pillar, cluster, nodes), nodes
 
 
@@ -75,22 +74,24 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
     if out := master.run.out:
         text = f"the restart of its cluster services waits until {', '.join(out)} is back"
         return Plan(notes=tuple(f"{node}: {text}" for node, plan in nodes.items() if plan))
-    plan = restarts.of_cluster(cluster, nodes, allowance(master.pillar))
+    plan = desired_restarts.of_cluster(cluster, nodes, allowance(master.pillar))
     if plan:
         job = Job(master, pillar, cluster, latest(master, pillar))
-        turns = [restarts.node_of(change) for change in plan.changes]
+        turns = [desired_restarts.node_of(change) for change in plan.changes]
         if reasons := resets(job.snapshot, turns) + _harmed(job, turns):
-            text = f"no cluster services restart; correct this, then: {restarts.COMMAND}"
+            text = f"no cluster services restart; correct this, then: {desired_restarts.COMMAND}"
             return Plan(notes=(text, *reasons))
         for node in turns:
             if reasons := _failing_moves(job, node):  # a later stage may be their cure
                 text = f"no cluster services restart, because VMs could not leave {node}"
-                return Plan(notes=(f"{text}; correct this, then: {restarts.COMMAND}", *reasons))
+                return Plan(
+                    notes=(f"{text}; correct this, then: {desired_restarts.COMMAND}", *reasons)
+                )
     if not cluster.fencing.diskless or len(plan.changes) < sum(map(bool, nodes.values())):
         return plan
     # Every node will run with the watchdog that the pillar says: only now may the CIB follow it.
     shorter = _fencing(master, pillar, cluster)
-    if restarts.shortens(shorter):
+    if desired_restarts.shortens(shorter):
         plan = replace(Plan.joined([plan, shorter]), notes=plan.notes)
     return plan
 
@@ -99,7 +100,7 @@ def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
     """Return the CIB's fencing changes; none if unknown, which the stage of fencing reports."""
     leader = leader_of_run(master, pillar, cluster)
     nodes = Nodes.of(master, pillar, cluster)
-    answer = nodes.try_each([leader], system_node.plan_shorter_wait)[leader]
+    answer = nodes.try_each([leader], on_node.plan_shorter_wait)[leader]
     return Plan() if isinstance(answer, Unknown) else answer
 
 
@@ -128,7 +129,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     def restart(node: str) -> None:
         if reasons := _harmed(job, [node]):  # the turns before have moved VMs
             raise KvmhaError("\n".join([f"{node} was not restarted:", *reasons]))
-        job.ask(node, system_node.restart_services, nodes[node].digest)
+        job.ask(node, on_node.restart_services, nodes[node].digest)
         master.wait(missing, timeout=limit, interval=interval)
 
     steps = [
@@ -137,7 +138,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     with incidents.told_with_errors(master):
         perform(job, steps)
     if cluster.corosync.quorum.device.model:  # its settings had to wait for the longer watchdog
-        job.ask_each([node.name for node in cluster.nodes], system_node.update_corosync)
+        job.ask_each([node.name for node in cluster.nodes], on_node.update_corosync)
 
 
 def _harmed(job: Job, nodes: Collection[str]) -> list[str]:

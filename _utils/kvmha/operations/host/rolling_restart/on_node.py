@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.corosync import system as corosync
-from kvmha.deployment import restarts
-from kvmha.host.system_restarts import outstanding
-from kvmha.operations.maintenance.system_services import refuse_reset, wait_online
-from kvmha.operations.maintenance.system_standby import without_node
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources import migration_time
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.libvirt.system_migration_default import on_this_host
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync import corosync
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.host.restarts import outstanding
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cluster_services import refuse_reset, wait_online
+from kvmha.stack.resources import migration_time
+from kvmha.stack.resources.system_standby import without_node
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
@@ -29,7 +29,7 @@ def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     if not changes:
         return Plan()
     active = [domain.name for domain in Libvirt(runner).domains().values() if domain.active]
-    return Plan(changes, name, impact=restarts.impact(on_this_host(spec), name, active))
+    return Plan(changes, name, impact=desired_restarts.impact(on_this_host(spec), name, active))
 
 
 def apply(
@@ -44,8 +44,10 @@ def apply(
     Pacemaker moves the resources to other nodes before it stops. Raises KvmhaError, with nothing
     stopped, where the node could not join the others again, and TimedOut when it does not.
     """
-    if any(map(restarts.takes_all, todo.changes)):
-        raise KvmhaError(f"{todo.base} would be unable to rejoin the cluster", hint=restarts.ALL)
+    if any(map(desired_restarts.takes_all, todo.changes)):
+        raise KvmhaError(
+            f"{todo.base} would be unable to rejoin the cluster", hint=desired_restarts.ALL
+        )
     refuse_reset(todo.base)
 
     seconds = (migration_time.shutdown_minutes(spec) + 12) * 60  # longer than systemd waits

@@ -6,12 +6,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.adoption.system_master_vm import apply
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.converge import committed
 from kvmha.core.plan import Plan
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_pillar import DOCUMENT
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT
+from kvmha.operations.vm.adoption.on_master import apply
 
 
 def as_state(

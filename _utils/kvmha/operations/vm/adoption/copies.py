@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from copy import deepcopy
 from dataclasses import dataclass
 
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
 
 
 @dataclass(frozen=True)

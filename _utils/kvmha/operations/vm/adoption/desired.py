@@ -13,18 +13,18 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.disks.sources import target_names
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms.adopt import desired_firmware as adopt_firmware
-from kvmha.vms.adopt.copies import Copy
-from kvmha.vms.domain import desired as domain_desired
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.pillar_entry import VOLUME, PathFacts, is_disk, may_be_at, snippet
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.libvirt import migration_blockers
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.domain import Domain
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.operations.vm.adoption import desired_firmware
+from kvmha.operations.vm.adoption.copies import Copy
+from kvmha.stack.disks.disk_sources import target_names
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.pillar_entry import VOLUME, PathFacts, is_disk, may_be_at, snippet
+from kvmha.stack.vms.libvirt import migration_blockers
 
 _SETTLED = ("/dev/disk/by-id/scsi-", "/dev/disk/by-id/wwn-", "/dev/disk/by-id/")
 OFF = ("shut off", "crashed", "no state")
@@ -163,7 +163,7 @@ def notes(spec: ClusterSpec, vm: Vm, root: Any, *, live: bool) -> list[str]:
     later = [f"at the next VM start: {change.text()}" for change in changes]
     if ties := [] if spec.migrates(vm) else _ties_to_host(root):
         later.append(f"{vm.name} restarts when it moves, because it has {' and '.join(ties)}")
-    return later + adopt_firmware.notes(spec, vm, root, live=live)
+    return later + desired_firmware.notes(spec, vm, root, live=live)
 
 
 def adopted_xml(spec: ClusterSpec, vm: Vm, root: Any) -> Any:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from kvmha.core import values
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware import desired_xml as firmware
-from kvmha.vms.firmware.desired import HOW_TO
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware import desired_xml as firmware
+from kvmha.stack.vms.firmware.desired import HOW_TO
 
 _WORDS = {"uefi": "UEFI firmware", "tpm": "swtpm"}
 

@@ -12,23 +12,22 @@ from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.pacemaker.cib import settings
-from kvmha.resources.transition.proposal import allowing
-from kvmha.resources.transition.system import plain, transition
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.lvm import system as lvm
-from kvmha.vms import system_images as images
-from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt.desired import Observed
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain.pillar_entry import PathFacts, may_be_at
-from kvmha.vms.firmware import system as firmware
-from kvmha.vms.libvirt import format_conf, format_virsh
-from kvmha.vms.libvirt.desired import QEMU_CONF
-from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
-from kvmha.vms.open_ports import open_consoles
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.vm.adoption import desired
+from kvmha.operations.vm.adoption.desired import Observed
+from kvmha.stack.disks import disk_io, identity
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.resources.transition.proposal import allowing
+from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.storage.lvm import lvm
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain.pillar_entry import PathFacts, may_be_at
+from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.libvirt import format_conf, format_virsh
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF
+from kvmha.stack.vms.open_ports import open_consoles
 
 _ALIASES = "/dev/disk/by-id"
 _VIRSH = ["virsh", "-c", SYSTEM]
@@ -154,13 +153,13 @@ def _path(runner: Runner, path: str) -> PathFacts:
         block=True,
         size=disk_io.size(path),
         serial=device["serial"],
-        stable=adopt.stable_name(path, names),
+        stable=desired.stable_name(path, names),
     )
 
 
 def _volume(runner: Runner, path: str) -> PathFacts:
     """Return what LVM knows of a volume that is not active here, being active elsewhere."""
-    if adopt.stable_name(path, ()) != path or path.startswith("/dev/disk/"):
+    if desired.stable_name(path, ()) != path or path.startswith("/dev/disk/"):
         return PathFacts()
     try:
         volume = lvm.foresee(runner).volume(path.removeprefix("/dev/"))

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from kvmha.disks import sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.adopt import desired_firmware
-from kvmha.vms.adopt.desired import Observed, Reach
-from kvmha.vms.domain import desired as domain_desired
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.identity import identified
-from kvmha.vms.domain.pillar_entry import Part, PathFacts, list_parts, may_be_at
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.operations.vm.adoption import desired_firmware
+from kvmha.operations.vm.adoption.desired import Observed, Reach
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.identity import identified
+from kvmha.stack.vms.domain.pillar_entry import Part, PathFacts, list_parts, may_be_at
 
 _SOURCE = "source/@file | source/@dev | source/@volume | source/@name"
 _DISKS = "devices/disk[not(@device='cdrom' or @device='floppy')]"
@@ -100,7 +100,7 @@ def of_entry(
     for target, path in _disks(domain_desired.build(spec, identified(spec, vm, root))).items():
         old = own.get(target, "")
         names = (overlays.base_of(old), paths.get(old, PathFacts()).stable)
-        if sources.key(spec, path) not in {sources.key(spec, name) for name in names}:
+        if disk_sources.key(spec, path) not in {disk_sources.key(spec, name) for name in names}:
             yield (
                 f"disk {target} is {path} in the pillar, but {old or 'missing'} in the adopted VM "
                 "(hint: give it the disks of the preview's entry)"

@@ -6,21 +6,20 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
-from kvmha.adoption import system_node_vm as node_vm
-from kvmha.adoption.system_master_survey import examined, require_filesystem
-from kvmha.adoption.system_node_steps import rehearse, take
-from kvmha.adoption.verdict import Candidate, Refusal, judge
-from kvmha.config_backup.system_master import around_change
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.operations.maintenance.system_master import end_command
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.adopt import desired as adopt
+from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.host.maintenance.on_master import end_command
+from kvmha.operations.vm.adoption import desired, on_node
+from kvmha.operations.vm.adoption.steps import rehearse, take
+from kvmha.operations.vm.adoption.survey import examined, require_filesystem
+from kvmha.operations.vm.adoption.verdict import Candidate, Refusal, judge
 
 NEEDS = (Aspect.STORAGE,)
 
@@ -48,7 +47,7 @@ def _work(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
         return Work(notes=case.todo.notes)
 
     def hand_over() -> Plan:
-        steps = adopt.steps_of(case.todo)
+        steps = desired.steps_of(case.todo)
         notes = job.task(case.host, take, vm, case.snippet, steps, live=case.live)
         if not (case.live or case.vm.stopped):
             _until_it_runs(job, case)
@@ -68,17 +67,17 @@ def _work(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     )
 
 
-def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "") -> adopt.Case:
+def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "") -> desired.Case:
     """Look at all nodes; return the adoption, or raise Refused with all its obstacles."""
     require_filesystem(job.cluster, filesystem)
-    observed = job.ask_each(job.nodes.minions, node_vm.observe, name, filesystem)
+    observed = job.ask_each(job.nodes.minions, on_node.observe, name, filesystem)
     (candidate,) = examined(job.nodes, [Candidate(name, _host(name, node, observed), observed)])
     verdict = judge(job.master.document(None), job.cluster, candidate, live=live)
     absent = [
         f"{out} is in maintenance, without the shared storage (hint: {end_command(out)})"
         for out in job.snapshot.out_of_service
     ]
-    if isinstance(verdict, adopt.Case):
+    if isinstance(verdict, desired.Case):
         if not (reasons := list(_of_cluster(job, verdict))):
             return verdict
         verdict = Refusal(reasons)
@@ -88,13 +87,13 @@ def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "")
     raise Refused("\n  ".join(filter(None, lines)))
 
 
-def _of_cluster(job: Job, case: adopt.Case) -> Iterator[str]:
+def _of_cluster(job: Job, case: desired.Case) -> Iterator[str]:
     """Yield why the cluster could not take the VM. After hours of copying, that is too late."""
     vm, host = case.vm.name, case.host
     mount = job.cluster.folder_of(case.vm).rpartition("/")[0]
     if case.todo and not job.snapshot.node(host).has_mounted(mount):
         yield f"{host} has not mounted {mount} (hint: {DEPLOY})"
-    elif "resource" in (steps := adopt.steps_of(case.todo)):
+    elif "resource" in (steps := desired.steps_of(case.todo)):
         todo = job.ask(host, rehearse, vm, case.snippet, steps)
         hint = "salt-run kvmha.status; check its prefer and avoid, and the free memory"
         _, hosts = todo.placement.get(vm_resource(vm), ((), (host,)))
@@ -104,7 +103,7 @@ def _of_cluster(job: Job, case: adopt.Case) -> Iterator[str]:
             yield f"Pacemaker would not leave it on {host} (hint: {hint}, or omit live=True)"
 
 
-def _host(name: str, node: str, observed: dict[str, adopt.Observed]) -> str:
+def _host(name: str, node: str, observed: dict[str, desired.Observed]) -> str:
     """Return the node that ``name`` is taken from."""
     owners = [owner for owner, state in observed.items() if state.persistent]
     owners = owners or [owner for owner, state in observed.items() if state.runs or state.placed]
@@ -120,9 +119,9 @@ def _host(name: str, node: str, observed: dict[str, adopt.Observed]) -> str:
     return node or owners[0]
 
 
-def _until_it_runs(job: Job, case: adopt.Case) -> None:
+def _until_it_runs(job: Job, case: desired.Case) -> None:
     def missing() -> str:
-        if job.ask(case.host, node_vm.observe, case.vm.name).hosts:
+        if job.ask(case.host, on_node.observe, case.vm.name).hosts:
             return ""
         return f"{case.vm.resource} is not reported as running (hint: see crm_mon -1r)"
 

@@ -8,30 +8,29 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core import files, secrets
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
-from kvmha.host import system as host
-from kvmha.resources import retries
-from kvmha.resources.domains import PAGE
-from kvmha.resources.system_domains import adopted
-from kvmha.resources.system_retries import status_and_limits
-from kvmha.storage import system_answers as answers
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.adopt.copies import in_use, switched
-from kvmha.vms.adopt.desired import Observed
-from kvmha.vms.adopt.system_copy import Transfer
-from kvmha.vms.adopt.system_originals import Originals
-from kvmha.vms.adopt.system_pending import RECORD
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.pillar_entry import list_parts
-from kvmha.vms.firmware import system as firmware
-from kvmha.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_lock import refuse_busy
+from kvmha.model.storage import Filesystem
+from kvmha.operations.vm.adoption import desired, local_domain
+from kvmha.operations.vm.adoption.copies import in_use, switched
+from kvmha.operations.vm.adoption.desired import Observed
+from kvmha.operations.vm.adoption.originals import Originals
+from kvmha.operations.vm.adoption.transfer import Transfer
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext, looks
+from kvmha.stack.resources import retries
+from kvmha.stack.resources.domains import PAGE
+from kvmha.stack.resources.system_domains import adopted
+from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.pillar_entry import list_parts
+from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+from kvmha.stack.vms.lock import refuse_busy
+from kvmha.stack.vms.pending_adoption import RECORD
 
 
 @looks
@@ -55,11 +54,11 @@ def outside(here: NodeContext, filesystem: str = "") -> dict[str, Observed]:
 
 
 @looks
-def list_reachable(here: NodeContext, paths: Sequence[str]) -> adopt.Reach:
+def list_reachable(here: NodeContext, paths: Sequence[str]) -> desired.Reach:
     """Return ``paths`` as they are here. Only places for disks and firmware are looked at."""
     packages = here.minion.platform.optional
     lacks = {it: tuple(packages[it]) for it in firmware.missing_features()}
-    return adopt.Reach(adopt_system.facts(here.runner, here.cluster, paths), lacks)
+    return desired.Reach(local_domain.facts(here.runner, here.cluster, paths), lacks)
 
 
 class _View:
@@ -83,9 +82,9 @@ class _View:
     def of(self, vm: str) -> Observed:
         texts = {it.name: files.read(f"{it.mount}/{vm}/{vm}.xml") for it in self._mounted}
         observed = replace(
-            adopt_system.observe(self._here.runner, vm),
+            local_domain.observe(self._here.runner, vm),
             placed={
-                name: adopt.harmless(secrets.without_passwords(text))
+                name: desired.harmless(secrets.without_passwords(text))
                 for name, text in texts.items()
                 if text
             },
@@ -115,7 +114,7 @@ class _View:
         if begun:
             observed = replace(observed, xml=domain.render(switched(root, in_use(current, begun))))
             if transfer.has_never_run():
-                observed = replace(observed, state=adopt.OFF[0], running="")
+                observed = replace(observed, state=desired.OFF[0], running="")
         return replace(observed, copies=copies, is_unfinished=bool(begun), obstacles=obstacles)
 
     def _home(self, vm: str, root: domain.Element) -> Filesystem:

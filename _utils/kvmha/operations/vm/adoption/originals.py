@@ -11,20 +11,18 @@ from pathlib import Path
 from kvmha.core import files, values, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.disks import sources
-from kvmha.disks import system_identity as identity
-from kvmha.host import system as host
-from kvmha.host import system_room as room
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_images as images
-from kvmha.vms.adopt.copies import Copy
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.libvirt.system_client import SYSTEM, Libvirt
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.system_leftovers import needed_by
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.vm.adoption.copies import Copy
+from kvmha.stack.disks import disk_sources, identity
+from kvmha.stack.host import host, room
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.guard import chains
+from kvmha.stack.vms.leftovers import needed_by
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 # A copy would decrypt a disk, or end its sharing.
 _COPIABLE = "devices/disk[@device='disk'][not(readonly or shareable or transient or .//encryption)]"
@@ -122,7 +120,9 @@ class Originals:
         mapped = Path("/sys/dev/block", identity.number(path), "dm")
         if not (files.read(mapped / "uuid") or "").startswith("LVM-"):
             return ""
-        name = sources.key(self._spec, f"/dev/mapper/{(files.read(mapped / 'name') or '').strip()}")
+        name = disk_sources.key(
+            self._spec, f"/dev/mapper/{(files.read(mapped / 'name') or '').strip()}"
+        )
         groups = {group.name for group in self._spec.storage.volume_groups}
         return "" if Path(name).parent.name in groups else name
 

@@ -10,35 +10,35 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.wait import eventually
-from kvmha.deployment.system_desired_cib import of_one_vm
-from kvmha.host import system as host
-from kvmha.host.system_homes import housed
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pillar import load, load_own
-from kvmha.pillar.document import files_beside, with_passwords
-from kvmha.resources import retries
-from kvmha.resources import system as resources
-from kvmha.spec.cluster import xml_path
-from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt import system as adopt_system
-from kvmha.vms.adopt.system_copy import Transfer
-from kvmha.vms.adopt.system_originals import Originals
-from kvmha.vms.domain import desired as domain_desired
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.merge import asked_memory, marker, owned
-from kvmha.vms.domain.pillar_entry import with_vm
-from kvmha.vms.domain.system_guard import require_accepted
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_claims import refuse_taken
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import ADOPTION
+from kvmha.model.cluster import xml_path
+from kvmha.operations.deployment.system_desired_cib import of_one_vm
+from kvmha.operations.vm.adoption import desired as adoption_desired
+from kvmha.operations.vm.adoption import local_domain
+from kvmha.operations.vm.adoption.originals import Originals
+from kvmha.operations.vm.adoption.transfer import Transfer
+from kvmha.stack.host import host
+from kvmha.stack.host.homes import housed
+from kvmha.stack.node_calls import NodeContext, lasts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pillar import load, load_own
+from kvmha.stack.pillar.document import files_beside, with_passwords
+from kvmha.stack.resources import retries
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.vms.claims import refuse_taken
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.merge import asked_memory, marker, owned
+from kvmha.stack.vms.domain.pillar_entry import with_vm
+from kvmha.stack.vms.domain.system_guard import require_accepted
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import ADOPTION
 
 
 @lasts
@@ -52,13 +52,13 @@ def take(
     if not host.type_at(mount := folder.rpartition("/")[0]):
         raise KvmhaError(f"{mount} is not mounted", hint="salt-run kvmha.status")
     shut_down = partial(
-        adopt_system.shut_down, runner, vm, timeout=entry.stop_timeout / 1000, on_progress=here.tell
+        local_domain.shut_down, runner, vm, timeout=entry.stop_timeout / 1000, on_progress=here.tell
     )
     actions: dict[str, tuple[str, Callable[[], object]]] = {
         "shutdown": ("shutting down", shut_down),
         "xml": ("writing its domain XML", partial(write_xml, here, vm, item)),
         "resource": ("adding its resource", partial(add_resource, here, vm, item, live=live)),
-        "definition": ("undefining it", partial(adopt_system.release, runner, cluster, vm)),
+        "definition": ("undefining it", partial(local_domain.release, runner, cluster, vm)),
         "managed": ("letting Pacemaker manage it", partial(_manage, here, vm, folder, live=live)),
     }
     with tasks.running(folder, ADOPTION, here.node, here.tell) as task:
@@ -82,8 +82,8 @@ def _checked_xml(here: NodeContext, vm: str, item: dict[str, Any]) -> tuple[str,
     cluster = load(with_passwords(_with_item(here, item), here.minion.pillar))
     vm_spec = domain_desired.find(cluster, vm)
     path = xml_path(cluster, vm_spec)
-    root = domain.parse(adopt_system.xml(here.runner, vm, inactive=True, secrets=True))
-    new = adopt.adopted_xml(cluster, vm_spec, root)
+    root = domain.parse(local_domain.xml(here.runner, vm, inactive=True, secrets=True))
+    new = adoption_desired.adopted_xml(cluster, vm_spec, root)
     refuse_taken(cluster, vm_spec, new, None)
     require_accepted(Libvirt(here.runner), new, None, f"virsh edit {vm}, or correct its entry")
     return path, new
@@ -127,11 +127,11 @@ def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
         Libvirt(here.runner).change(vm, "metadata", xml=mark)
         eventually(unseen, timeout=here.cluster.deadlines.resources / 1000, interval=1)
     allow = Disruption.RELOAD if live else Disruption.RESOURCE_RESTART
-    adopt_system.manage(here.runner, vm_resource(vm), allow)
+    local_domain.manage(here.runner, vm_resource(vm), allow)
 
 
 def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:
     """Return the document with ``item``, whose paths are checked: anybody may have sent it."""
     pillar = here.minion.pillar
-    adopt.refuse_elsewhere(load_own(pillar), files_beside({"vms": [item]}, pillar))
+    adoption_desired.refuse_elsewhere(load_own(pillar), files_beside({"vms": [item]}, pillar))
     return with_vm(here.minion.document, item)[0]

@@ -6,20 +6,20 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from kvmha.adoption import system_node_vm as node_vm
-from kvmha.adoption.verdict import Candidate, judge
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import rounded_size
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.jobs.system_runner import command_line
-from kvmha.migration.offers import Question
-from kvmha.migration.system_node import offer
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.vms.adopt.desired import Case, Observed, Reach
-from kvmha.vms.domain.pillar_entry import PathFacts, list_parts
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.runner import command_line
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.operations.vm.adoption import on_node
+from kvmha.operations.vm.adoption.desired import Case, Observed, Reach
+from kvmha.operations.vm.adoption.verdict import Candidate, judge
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.migration.on_node import offer
+from kvmha.stack.vms.domain.pillar_entry import PathFacts, list_parts
 
 
 def require_filesystem(cluster: ClusterSpec, name: str) -> None:
@@ -35,9 +35,9 @@ def examined(nodes: Nodes, candidates: Sequence[Candidate]) -> Iterator[Candidat
     """Yield ``candidates`` with each node's answer to whether it could run them."""
     paths = {it.name: [part.path for part in list_parts(it.root)] for it in candidates}
     named = sorted(set[str]().union(*paths.values()))
-    own = nodes.ask_each({it.host for it in candidates}, node_vm.list_reachable, named)
+    own = nodes.ask_each({it.host for it in candidates}, on_node.list_reachable, named)
     stable = {facts.stable for it in own.values() for facts in it.paths.values() if facts.stable}
-    reach = nodes.ask_each(nodes.minions, node_vm.list_reachable, sorted({*named, *stable}))
+    reach = nodes.ask_each(nodes.minions, on_node.list_reachable, sorted({*named, *stable}))
     question = Question(needs={it.name: it.needs for it in candidates}, may_be_bare=True)
     offers = nodes.ask_each(nodes.minions, offer, question)
     for it in candidates:
@@ -60,7 +60,7 @@ def listing(master: Master, node: str = "", filesystem: str = "") -> dict[str, A
     nodes = Nodes.of(master, pillar, cluster)
     if node and node not in nodes.minions:
         raise KvmhaError(f"the pillar has no node {node!r}", hint=known(node, [*nodes.minions]))
-    found = nodes.ask_each(nodes.minions, node_vm.outside, filesystem)
+    found = nodes.ask_each(nodes.minions, on_node.outside, filesystem)
     hosts = {vm: host for host, vms in found.items() if node in ("", host) for vm in vms}
     candidates = [
         Candidate(vm, host, {name: vms.get(vm, Observed()) for name, vms in found.items()})

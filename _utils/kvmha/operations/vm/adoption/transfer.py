@@ -18,17 +18,17 @@ from pathlib import Path
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.vms import system_stalls as stalls
-from kvmha.vms.adopt.copies import Copy, in_use, switched
-from kvmha.vms.adopt.obstacles import differences
-from kvmha.vms.adopt.system_originals import Originals, set_aside
-from kvmha.vms.adopt.system_pending import DEFINITIONS, RECORD
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.tasks.system import Task
+from kvmha.operations.vm.adoption.copies import Copy, in_use, switched
+from kvmha.operations.vm.adoption.obstacles import differences
+from kvmha.operations.vm.adoption.originals import Originals, set_aside
+from kvmha.stack.vms import stalls
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.pending_adoption import DEFINITIONS, RECORD
+from kvmha.stack.vms.tasks.tasks import Task
 
 FORMER_XML = "before-kvmha.xml"  # in the VM's folder
 _START_SECONDS = 600

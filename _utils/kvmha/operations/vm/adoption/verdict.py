@@ -11,20 +11,19 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.core.plan import DEPLOY
-from kvmha.migration import shortages
-from kvmha.migration.offers import Offer
-from kvmha.pillar import load
-from kvmha.schema.written import yaml_line
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem, Storage
-from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt import obstacles
-from kvmha.vms.adopt.copies import switched
-from kvmha.vms.adopt.desired import Case, Observed, Reach
-from kvmha.vms.domain import desired as domain_desired
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.needs import Needs, needs
-from kvmha.vms.domain.pillar_entry import PathFacts, list_parts, with_vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.written import yaml_line
+from kvmha.model.storage import Filesystem, Storage
+from kvmha.operations.vm.adoption import desired, obstacles
+from kvmha.operations.vm.adoption.copies import switched
+from kvmha.operations.vm.adoption.desired import Case, Observed, Reach
+from kvmha.stack.migration import shortages
+from kvmha.stack.migration.offers import Offer
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.needs import Needs, needs
+from kvmha.stack.vms.domain.pillar_entry import PathFacts, list_parts, with_vm
 
 
 @dataclass(frozen=True)
@@ -95,7 +94,7 @@ def judge(
     try:
         bigger = load(whole)
         vm = domain_desired.find(bigger, it.name)
-        notes = [] if is_adopted else [*adopt.notes(bigger, vm, root, live=live), *_warnings(it)]
+        notes = [] if is_adopted else [*desired.notes(bigger, vm, root, live=live), *_warnings(it)]
         reasons += [] if is_adopted or reasons else obstacles.of_entry(bigger, vm, root, paths)
     except InvalidInput as error:
         invalid = [f"its entry would be invalid: {text}" for text in texts(error.problems)]
@@ -107,18 +106,18 @@ def judge(
         return Refusal(reasons, entry)
     if not (is_adopted and is_known):
         notes += [entry, *_afterwards(spec, it)]
-    todo = adopt.plan(bigger, vm, it.host, here, notes, live=live)
+    todo = desired.plan(bigger, vm, it.host, here, notes, live=live)
     return Case(vm, it.host, live, todo, item)
 
 
 def _entry(
     document: Mapping[str, Any], spec: ClusterSpec, it: Candidate, paths: Mapping[str, PathFacts]
 ) -> dict[str, Any]:
-    item = adopt.entry(replace(spec, storage=_home(spec, it)), it.root, it.host, paths)
+    item = desired.entry(replace(spec, storage=_home(spec, it)), it.root, it.host, paths)
     with suppress(KvmhaError):  # the verdict reports an invalid entry
         bigger = load(with_vm(document, item)[0])
         vm = domain_desired.find(bigger, it.name)
-        if adopt.differs_from_defaults(bigger, vm, it.root):
+        if desired.differs_from_defaults(bigger, vm, it.root):
             return item | {"domain": {**item.get("domain", {}), "whole": True}}
     return item
 

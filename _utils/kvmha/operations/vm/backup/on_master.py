@@ -6,22 +6,22 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vms_named
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import age, rounded_size
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes, Wait, required
-from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.jobs.system_selection import selected
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes, Wait, required
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.selection import selected
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vm_backup import system_node as node
-from kvmha.vm_backup.system_node import Entry, Listing
+from kvmha.stack.node_calls import vms_named
+from kvmha.stack.vm_backup import on_node as node
+from kvmha.stack.vm_backup.on_node import Entry, Listing
 
 
 def apply(

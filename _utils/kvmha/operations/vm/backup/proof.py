@@ -5,16 +5,16 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vm_backup.proof import system as system_proof
+from kvmha.stack.node_calls import vm_named
+from kvmha.stack.vm_backup.proof import proof
 
 
 def apply(
@@ -49,13 +49,13 @@ def _least_loaded(job: Job, name: str) -> str:
 
 def _prove(job: Job, vm: str, backup: str, node: str) -> Work:
     node = node or _least_loaded(job, vm)
-    backup = printable.line(job.ask(node, system_proof.provable, vm, backup))
+    backup = printable.line(job.ask(node, proof.provable, vm, backup))
     todo = Plan(
         (Change(Action.RUN, f"vm:{vm}", None, f"boot backup {backup} on {node}, isolated"),)
     )
 
     def prove() -> Plan:
-        if error := job.task(node, system_proof.prove, vm, backup).error:
+        if error := job.task(node, proof.prove, vm, backup).error:
             raise KvmhaError(f"backup {backup} of {vm} is not proven: {error}")
         return Plan(todo.changes, notes=(f"backup {backup} of {vm} boots: the guest answered",))
 

@@ -5,18 +5,18 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, preview, run
-from kvmha.migration.system_master_starts import failing_restarts
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, preview, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.vm_cdrom import system_node
-from kvmha.operations.vm_snapshot.system_master import node_with_files
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.vm.cdrom import on_node
+from kvmha.operations.vm.migration.starts import failing_restarts
+from kvmha.operations.vm.snapshot.on_master import node_with_files
+from kvmha.stack.node_calls import vm_named
 
 
 def apply(
@@ -47,16 +47,16 @@ def apply(
         allow=allow,
         test=test or not (iso or eject or boot),
         needs=BASIC,
-        focus=Focus((vm,)).asking(system_node.plan, vm, medium),
+        focus=Focus((vm,)).asking(on_node.plan, vm, medium),
     )
 
 
 def _work(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Work:
     node = node_with_files(job, vm)
-    todo = job.ask(node, system_node.plan, vm, iso)
+    todo = job.ask(node, on_node.plan, vm, iso)
 
     def change() -> Plan:
-        job.ask(node, system_node.change, vm, iso or "")
+        job.ask(node, on_node.change, vm, iso or "")
         return Plan(todo.changes, notes=() if boot else todo.notes)
 
     steps = [Step(todo, change)] if todo else []
@@ -69,7 +69,7 @@ def _work(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Wor
 
 
 def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> Step:
-    todo = job.ask(node, system_node.plan_boot, vm, iso, force)
+    todo = job.ask(node, on_node.plan_boot, vm, iso, force)
     if {*todo.interrupted} - {vm}:
         job.look(job.needs)  # the first look has not waited for their hosts
     if todo.interrupted:
@@ -77,7 +77,7 @@ def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> Step:
 
     def act() -> Plan:
         job.announce(todo)
-        done = job.ask(node, system_node.boot, vm, force, todo.digest)
+        done = job.ask(node, on_node.boot, vm, force, todo.digest)
         job.find_power_cuts(job.hosts(todo.interrupted) or [node])
         return done
 

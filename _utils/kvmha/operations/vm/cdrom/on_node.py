@@ -5,25 +5,23 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
-from kvmha.jobs import system_vm_power as power
-from kvmha.operations.vm_restart import system_node as restarts
-from kvmha.storage import system_answers as answers
-from kvmha.vms import system_claims as claims
-from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.cdrom import system_boot as cdrom_boot
-from kvmha.vms.cdrom import system_library as library
-from kvmha.vms.domain import overlays, system_live
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.live import UPDATE, Step, live
-from kvmha.vms.install.system_by_hand import copy_path
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.system_lock import refuse_busy, vm_lock
+from kvmha.operations.vm.restart import on_node as restarts
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import claims, vm_power
+from kvmha.stack.vms.cdrom import cdrom_boot, library
+from kvmha.stack.vms.cdrom import desired as cdrom
+from kvmha.stack.vms.domain import overlays, system_live
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.live import UPDATE, Step, live
+from kvmha.stack.vms.install.by_hand import copy_path
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import refuse_busy, vm_lock
+from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.snapshots.machine import Machine
 
 _SPARE_SECONDS = 600  # for a start that has to wait for other work of the cluster
 
@@ -78,7 +76,7 @@ def plan_boot(here: NodeContext, vm: str, iso: str | None, force: bool) -> Plan:
         hint = "remove stopped: true, and repeat the command"
         raise Refused(f"the pillar keeps {vm} stopped", hint=hint)
     if machine.running() is None:
-        todo = power.plan_start(here, (vm,))
+        todo = vm_power.plan_start(here, (vm,))
     else:
         todo = restarts.plan_restart(here, vm, "", force)
     once = Change(Action.RUN, f"vm:{vm}:boot", None, f"once from {path}")
@@ -95,7 +93,7 @@ def boot(here: NodeContext, vm: str, force: bool, expect: str) -> Plan:
     cdrom_boot.request(here.cluster, machine.vm, machine.stored(), seconds)
     try:
         if machine.running() is None:
-            done = power.start(here, (vm,), todo)
+            done = vm_power.start(here, (vm,), todo)
         else:
             done = restarts.restart(here, vm, "", force, None)
     finally:

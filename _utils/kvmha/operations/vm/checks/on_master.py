@@ -6,16 +6,16 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import milliseconds, whole_seconds
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.vm_checks import system_node
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.system_suspension import LONGEST_SECONDS
+from kvmha.operations.vm.checks import on_node
+from kvmha.stack.node_calls import vms_named
+from kvmha.stack.vms.suspension import LONGEST_SECONDS
 
 
 def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) -> dict[str, Any]:
@@ -40,7 +40,7 @@ def _seconds(duration: str) -> int:
 
 def _work(job: Job, vms: tuple[str, ...], seconds: int) -> Work:
     leader = job.leader(preferring=job.hosts(vms))
-    if not (todo := job.ask(leader, system_node.plan, vms, seconds)):
+    if not (todo := job.ask(leader, on_node.plan, vms, seconds)):
         return Work(notes=todo.notes)
-    act = partial(job.ask, leader, system_node.apply, vms, seconds)
+    act = partial(job.ask, leader, on_node.apply, vms, seconds)
     return Work([Step(todo, act, f"{'suspending' if seconds else 'resuming'} the checks")])

@@ -5,14 +5,14 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import duration, utc
-from kvmha.jobs.system_vm_power import primitive
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document, history
-from kvmha.vms import system_suspension as suspension
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document, history
+from kvmha.stack.vms import suspension
+from kvmha.stack.vms.vm_power import primitive
 
 _CHECKS = "instance_attributes/nvpair[@name='monitor_scripts']"
 

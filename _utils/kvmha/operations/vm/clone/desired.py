@@ -11,16 +11,16 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, Refused, texts
 from kvmha.core.secrets import REFERENCE
-from kvmha.pillar import load
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vms.domain.desired import complete, find
-from kvmha.vms.domain.desired_disks import seed_drives, seed_texts
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.pillar_entry import with_vm
-from kvmha.vms.firmware.desired_xml import has_tpm
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vm_backup.format_records import SavedDisk
+from kvmha.stack.vms.domain.desired import complete, find
+from kvmha.stack.vms.domain.desired_disks import seed_drives, seed_texts
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.pillar_entry import with_vm
+from kvmha.stack.vms.firmware.desired_xml import has_tpm
 
 # Keys of the source's entry that neither name it, nor let the clone delay or displace another VM.
 _INHERITED = (
@@ -58,12 +58,12 @@ def design(
     saved, name = copy.deepcopy(original), folder.rpartition("/")[2]
     for drive in [*seed_drives(saved, cluster, source), *saved.xpath("devices/disk[not(source)]")]:
         drive.getparent().remove(drive)
-    root, left_out = restore_domain.hardware(saved, name, disks)
-    restore_domain.identify(cluster, root, saved, is_clone=True)
+    root, left_out = desired_domain.hardware(saved, name, disks)
+    desired_domain.identify(cluster, root, saved, is_clone=True)
     _renew_serials(root)
-    restore_domain.place(root, saved, folder, disks)
+    desired_domain.place(root, saved, folder, disks)
     written = next(it for it in document["vms"] if str(it["name"]) == source.name)
-    entry = restore_domain.entry(cluster, root, saved, disks, is_clone=True)
+    entry = desired_domain.entry(cluster, root, saved, disks, is_clone=True)
     entry |= printable.data(_inherited(source, written))  # YAML cannot write Salt's own mappings
     try:
         vm = find(load(with_vm(document, entry)[0]), name)

@@ -5,19 +5,19 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import printable
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.vm_clone import system_node
-from kvmha.operations.vm_clone.system_node import Request
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vm_backup.restore.domain import entry_note
-from kvmha.vm_backup.restore.system_master import node_with_storage
-from kvmha.vm_backup.store.system_source import require_name
+from kvmha.operations.vm.clone import on_node
+from kvmha.operations.vm.clone.on_node import Request
+from kvmha.operations.vm.restore.on_master import node_with_storage
+from kvmha.stack.node_calls import vm_named
+from kvmha.stack.vm_backup.desired_domain import entry_note
+from kvmha.stack.vm_backup.store.source import require_name
 
 
 def apply(master: Master, request: Request, *, test: bool) -> dict[str, Any]:
@@ -33,14 +33,14 @@ def abandon(job: Job, vm: str, *, test: bool) -> Plan:
     """Give up the killed clone of ``vm``, on the host that may still export its disks."""
     if not test:
         job.look(BASIC)
-        job.ask(node_with_storage(job, vm), system_node.abandon, vm)
+        job.ask(node_with_storage(job, vm), on_node.abandon, vm)
     return Plan((Change(Action.RUN, f"vm:{vm}", None, "remove its unfinished clone"),))
 
 
 def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     vm_named(job.cluster, request.vm)
     node = node_with_storage(job, request.vm)
-    seen = job.ask(node, system_node.preview, request)
+    seen = job.ask(node, on_node.preview, request)
     entry |= printable.data(seen.entry, printable.line)
 
     def closing() -> list[str]:
@@ -49,7 +49,7 @@ def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
         return [entry_note(entry), f"add that entry, then start {request.to} with: {DEPLOY}"]
 
     def copy() -> Plan:
-        done = job.task(node, system_node.clone, request)
+        done = job.task(node, on_node.clone, request)
         entry.clear()
         entry.update(printable.data(done.entry, printable.line))
         return done.plan

@@ -11,31 +11,29 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.host import system as host
-from kvmha.host import system_room as room
-from kvmha.operations.vm_clone import system_source
-from kvmha.operations.vm_clone.desired import Clone, design
-from kvmha.operations.vm_clone.system_source import Original
-from kvmha.spec.rule_helpers import known
-from kvmha.vm_backup.format_records import SCRATCH
-from kvmha.vm_backup.restore.domain import entry_note
-from kvmha.vm_backup.restore.system_survey import xml_path
-from kvmha.vm_backup.store.system_source import require_name
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.take.system_images import Instant
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms import system_claims as claims
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain
-from kvmha.vms.firmware.system_state import store_of
-from kvmha.vms.system_lock import refuse_busy, vm_lock
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import CLONE
-from kvmha.vms.tasks.system import Task
+from kvmha.model.rule_helpers import known
+from kvmha.operations.vm.clone import source as clone_source
+from kvmha.operations.vm.clone.desired import Clone, design
+from kvmha.operations.vm.clone.source import Original
+from kvmha.operations.vm.restore.survey import xml_path
+from kvmha.stack.host import host, room
+from kvmha.stack.node_calls import NodeContext, lasts, looks
+from kvmha.stack.vm_backup.desired_domain import entry_note
+from kvmha.stack.vm_backup.format_records import SCRATCH
+from kvmha.stack.vm_backup.store.source import require_name
+from kvmha.stack.vm_backup.take import format_libvirt
+from kvmha.stack.vm_backup.take.images import Instant
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms import claims, images
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.firmware.state import store_of
+from kvmha.stack.vms.lock import refuse_busy, vm_lock
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import CLONE
+from kvmha.stack.vms.tasks.tasks import Task
 
 _RECORD = ".clone.json"
 _OTHER_NAME = "choose another name with to=NAME"
@@ -156,7 +154,7 @@ def _copy(here: NodeContext, task: Task, instant: Instant, new: Clone, draft: Pa
 def _survey(here: NodeContext, request: Request, folder: Path) -> tuple[Original, Clone]:
     _refuse_taken(here, request.to)
     vm, home = here.vm(request.vm), _home(here, request.vm)
-    original = system_source.find(here, vm, request.snapshot)
+    original = clone_source.find(here, vm, request.snapshot)
     new = design(
         here.cluster,
         here.minion.document,

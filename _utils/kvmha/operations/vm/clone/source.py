@@ -8,25 +8,23 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.take import system_stopped as stopped
-from kvmha.vm_backup.take import system_turn as turn
-from kvmha.vm_backup.take.format_libvirt import Disk
-from kvmha.vm_backup.take.system_images import Instant, Source
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.firmware.system_state import FirmwareState, store_of
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots.format_catalogue import Saved
-from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.tasks.record import CLONE
+from kvmha.model.vms import Vm
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup.format_records import SavedDisk
+from kvmha.stack.vm_backup.take import format_libvirt, stopped, turn
+from kvmha.stack.vm_backup.take.format_libvirt import Disk
+from kvmha.stack.vm_backup.take.images import Instant, Source
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.firmware.state import FirmwareState, store_of
+from kvmha.stack.vms.guard import chains
+from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.snapshots.format_catalogue import Saved
+from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks.record import CLONE
 
 
 @dataclass(frozen=True)

@@ -10,18 +10,18 @@ import shlex
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.calls.system_node_calls import SYNC, vm_named
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.read_only import Upkeep, upkeep
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job, refuse
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import own_path
+from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.aspects import BASIC, Aspect
-from kvmha.operations.vm_console.format_screenshot import as_png
-from kvmha.operations.vm_console.system_node import Consoles, consoles
-from kvmha.salt_adapter.modules import own_path
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.vm.console.format_screenshot import as_png
+from kvmha.operations.vm.console.on_node import Consoles, consoles
+from kvmha.stack.node_calls import SYNC, vm_named
 
 _PURPOSES = {
     "serial": "serial console (leave it with Ctrl-])",

@@ -9,13 +9,13 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, looks
-from kvmha.config_backup.system_seal import Keys
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.operations.vm_console.format_screenshot import as_png
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt.system_virsh import Virsh
+from kvmha.jobs.seal import Keys
+from kvmha.operations.vm.console.format_screenshot import as_png
+from kvmha.stack.node_calls import NodeContext, looks
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 _LINES, _BYTES = 10, 4096
 

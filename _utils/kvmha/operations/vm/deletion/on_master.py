@@ -9,12 +9,12 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
-from kvmha.operations.vm_deletion.system_node import delete_files, plan_deletion
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.vm.deletion.on_node import delete_files, plan_deletion
 
 _DELETED = "deleted_vms.json"  # on the master, so that a repeated command knows their names
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.plan import Plan
-from kvmha.vms import system_leftovers as leftovers
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.vms import leftovers
 
 
 @looks

@@ -13,9 +13,9 @@ from typing import Any
 
 from kvmha.core import values
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.operations.vm_import.machine import LINUX, WINDOWS, Machine, SourceDisk
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.identity import derived_mac
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.vm.importing.machine import LINUX, WINDOWS, Machine, SourceDisk
+from kvmha.stack.vms.domain.identity import derived_mac
 
 NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}")
 Networks = str | Mapping[str, Any]

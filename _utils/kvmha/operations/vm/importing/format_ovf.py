@@ -14,8 +14,8 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.saved_text import decode
-from kvmha.operations.vm_import.format_vmx import with_settings
-from kvmha.operations.vm_import.machine import (
+from kvmha.operations.vm.importing.format_vmx import with_settings
+from kvmha.operations.vm.importing.machine import (
     BUSES,
     WINDOWS,
     Card,

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 
 from kvmha.core.saved_text import decode
 from kvmha.core.values import SECTOR, rounded_up
-from kvmha.operations.vm_import.format_text import settings
-from kvmha.operations.vm_import.machine import outside
-from kvmha.vms.format_image import Read
+from kvmha.operations.vm.importing.format_text import settings
+from kvmha.operations.vm.importing.machine import outside
+from kvmha.stack.vms.format_image import Read
 
 SPARSE, FLAT = "SPARSE", "FLAT"
 _HEADER = struct.Struct("<4s8xQ8xQQ")

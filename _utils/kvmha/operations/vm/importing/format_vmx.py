@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from kvmha.core.saved_text import decode
 from kvmha.core.values import MIB
-from kvmha.operations.vm_import.format_text import settings
-from kvmha.operations.vm_import.machine import (
+from kvmha.operations.vm.importing.format_text import settings
+from kvmha.operations.vm.importing.machine import (
     BUSES,
     WINDOWS,
     Card,

@@ -9,15 +9,15 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.schema.written import yaml_line
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.vm_import import desired, system_node
-from kvmha.operations.vm_import.desired import Drivers, Networks, Request, Survey
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.schema.written import yaml_line
-from kvmha.vms.domain.pillar_entry import with_vm
+from kvmha.operations.vm.importing import desired, on_node
+from kvmha.operations.vm.importing.desired import Drivers, Networks, Request, Survey
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain.pillar_entry import with_vm
 
 
 def apply(
@@ -37,13 +37,13 @@ def _work(
         raise KvmhaError("an import needs a cluster filesystem", hint="see storage.filesystems")
     job.leader()  # refuses without quorum
     members = [node.name for node in job.snapshot.nodes if node.runs_pacemaker and node.is_quorate]
-    nodes = job.ask_each(members, system_node.abilities)
+    nodes = job.ask_each(members, on_node.abilities)
     filesystem = request.filesystem or job.cluster.storage.filesystems[0].name
     mounting = [name for name in members if filesystem in nodes[name].filesystems]
     with_v2v = [name for name in mounting if nodes[name].has_v2v and not virtio]
     node = job.leader(without=set(members) - set(with_v2v or mounting or members))
     request = replace(request, filesystem=filesystem, uses_v2v=bool(with_v2v))
-    survey = job.ask(node, system_node.survey, request)
+    survey = job.ask(node, on_node.survey, request)
     request = replace(request, name=survey.name)
     faults = [printable.line(f"check the source: {text}") for text in survey.machine.obstacles]
     if survey.imported and any(vm.name == survey.name for vm in job.cluster.vms):
@@ -57,7 +57,7 @@ def _work(
         yield "keep the original VM off, and start this one with: salt-run kvmha.deploy"
 
     def convert() -> None:
-        done = job.task(node, system_node.convert, request, survey.stamp)
+        done = job.task(node, on_node.convert, request, survey.stamp)
         drivers = done.imported or Drivers()
         entry.update(desired.entry(done, filesystem, places, drivers))
         warnings.extend(f"virt-v2v: {printable.line(text)}" for text in drivers.warnings)

@@ -7,22 +7,22 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.host import system as host
-from kvmha.host import system_room as room
-from kvmha.operations.vm_import import desired, system_reader, system_v2v
-from kvmha.operations.vm_import.desired import Abilities, Drivers, Request, Survey
-from kvmha.operations.vm_import.machine import Machine
-from kvmha.operations.vm_import.system_reader import Reader
-from kvmha.operations.vm_import.system_source import Findings, noting
-from kvmha.spec.rule_helpers import known
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.guard import system as guard
-from kvmha.vms.system_lock import refuse_busy
-from kvmha.vms.tasks.record import IMPORT
-from kvmha.vms.tasks.system import running
+from kvmha.model.rule_helpers import known
+from kvmha.model.storage import Filesystem
+from kvmha.operations.vm.importing import desired, v2v
+from kvmha.operations.vm.importing import reader as importing_reader
+from kvmha.operations.vm.importing.desired import Abilities, Drivers, Request, Survey
+from kvmha.operations.vm.importing.machine import Machine
+from kvmha.operations.vm.importing.reader import Reader
+from kvmha.operations.vm.importing.source import Findings, noting
+from kvmha.stack.host import host, room
+from kvmha.stack.node_calls import NodeContext, lasts, looks
+from kvmha.stack.vms.guard import guard
+from kvmha.stack.vms.lock import refuse_busy
+from kvmha.stack.vms.tasks.record import IMPORT
+from kvmha.stack.vms.tasks.tasks import running
 
 _RECORD, _VERSION = "import.json", 1
 _COPIES = "copies"  # in the unfinished folder: the disks as the source has them
@@ -47,13 +47,13 @@ def abilities(here: NodeContext) -> Abilities:
     """Return what this node has for an import."""
     bridges = sorted(path.parent.name for path in Path("/sys/class/net").glob("*/bridge"))
     mounted = [fs.name for fs in here.cluster.storage.filesystems if _is_mounted(fs)]
-    return Abilities(system_v2v.is_installed(here.runner), tuple(bridges), tuple(mounted))
+    return Abilities(v2v.is_installed(here.runner), tuple(bridges), tuple(mounted))
 
 
 @looks
 def survey(here: NodeContext, request: Request) -> Survey:
     """Return the VM, all obstacles on this node, and what earlier runs have done."""
-    seen = _survey(here, request, system_reader.preview(here, request.path))
+    seen = _survey(here, request, importing_reader.preview(here, request.path))
     if not seen.imported:
         refuse_busy(seen.folder)
     return seen
@@ -91,7 +91,7 @@ def _make(reader: Reader, seen: Survey, *, uses_v2v: bool) -> Drivers:
     with task.keeping_room(draft):
         disks, drivers = _copy(reader, machine, draft / _COPIES), desired.own_drivers(machine)
         if uses_v2v:
-            disks, drivers = system_v2v.convert(task, here.runner, machine, disks, here.tell)
+            disks, drivers = v2v.convert(task, here.runner, machine, disks, here.tell)
     for disk, file in zip(disks, desired.disk_files(machine), strict=True):
         files.make_private(disk)
         files.sync(disk)

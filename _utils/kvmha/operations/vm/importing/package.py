@@ -20,8 +20,8 @@ from urllib.parse import unquote
 from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.values import MIB
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.tasks.system_child import Advance
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vms.tasks.child import Advance
 
 READING = "checking the source"
 COPY_AGAIN = "copy or export the VM again"

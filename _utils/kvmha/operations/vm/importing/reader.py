@@ -9,15 +9,16 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import StalePlan
-from kvmha.operations.vm_import import system_package, system_source
-from kvmha.operations.vm_import.system_source import Findings, Source
-from kvmha.vm_backup.transfer import system_nbd as nbd
-from kvmha.vms import system_images as images
-from kvmha.vms.guard import system as guard
-from kvmha.vms.tasks.system import STALL_SECONDS, Task
-from kvmha.vms.tasks.system_child import Advance, in_child
+from kvmha.operations.vm.importing import package as importing_package
+from kvmha.operations.vm.importing import source as importing_source
+from kvmha.operations.vm.importing.source import Findings, Source
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup.transfer import nbd
+from kvmha.stack.vms import images
+from kvmha.stack.vms.guard import guard
+from kvmha.stack.vms.tasks.child import Advance, in_child
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
 
 R = TypeVar("R")
 
@@ -28,8 +29,8 @@ def preview(here: NodeContext, path: str) -> Findings:
 
 
 def _examine(here: NodeContext, path: str, advance: Advance) -> Findings:
-    with system_package.opened(here.cluster, path, advance) as package:
-        return system_source.examine(here.runner, package)
+    with importing_package.opened(here.cluster, path, advance) as package:
+        return importing_source.examine(here.runner, package)
 
 
 @dataclass(frozen=True)
@@ -78,8 +79,8 @@ class Reader:
 
     @contextmanager
     def _source(self, advance: Advance) -> Iterator[Source]:
-        with system_package.opened(self.here.cluster, self.path, advance) as package:
-            source = system_source.read(package)
+        with importing_package.opened(self.here.cluster, self.path, advance) as package:
+            source = importing_source.read(package)
             self._require(package.stamp())
             if source.machine.obstacles:
                 raise StalePlan("\n".join(source.machine.obstacles))

@@ -13,12 +13,12 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB, rounded_size, rounded_up
-from kvmha.operations.vm_import import format_ovf, format_vmdk, format_vmx
-from kvmha.operations.vm_import.format_vmdk import FLAT, Extent
-from kvmha.operations.vm_import.machine import Machine, SourceDisk, outside
-from kvmha.operations.vm_import.system_package import COPY_AGAIN, READING, Member, Package
-from kvmha.vms.format_image import HEADER, Read, identify, is_whole_qcow2
-from kvmha.vms.system_images import Readable, measure
+from kvmha.operations.vm.importing import format_ovf, format_vmdk, format_vmx
+from kvmha.operations.vm.importing.format_vmdk import FLAT, Extent
+from kvmha.operations.vm.importing.machine import Machine, SourceDisk, outside
+from kvmha.operations.vm.importing.package import COPY_AGAIN, READING, Member, Package
+from kvmha.stack.vms.format_image import HEADER, Read, identify, is_whole_qcow2
+from kvmha.stack.vms.images import Readable, measure
 
 _SMALL = 16 * MIB  # a preview verifies files up to this size
 _DISK = re.compile(r"(?i)[^.].*\.vmdk")

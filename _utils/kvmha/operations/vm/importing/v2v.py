@@ -11,12 +11,12 @@ from lxml import etree
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.disks.sources import target_names
-from kvmha.operations.vm_import.desired import Drivers
-from kvmha.operations.vm_import.machine import Machine
-from kvmha.vms.domain import format as domain
-from kvmha.vms.schema_disks import Disk
-from kvmha.vms.tasks.system import STALL_SECONDS, Task
+from kvmha.model.vms.disks import Disk
+from kvmha.operations.vm.importing.desired import Drivers
+from kvmha.operations.vm.importing.machine import Machine
+from kvmha.stack.disks.disk_sources import target_names
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
 
 PROGRAM = "virt-v2v"
 _NAME = "guest"

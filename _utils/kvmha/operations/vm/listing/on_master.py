@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from kvmha.calls.system_node_calls import vms_named
 from kvmha.core import printable, serialize, values
 from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
-from kvmha.jobs.system_gather import snapshot_of
-from kvmha.jobs.system_nodes import Nodes, Wait
+from kvmha.jobs.gather import snapshot_of
+from kvmha.jobs.nodes import Nodes, Wait
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Aspect, Crm, Hypervisor, known
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.vm_list.system_node import Details, Overview, is_at_rest, overview
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.schema import Vm
-from kvmha.vms.usage.readings import VmUsage
+from kvmha.operations.vm.listing.on_node import Details, Overview, is_at_rest, overview
+from kvmha.stack.node_calls import vms_named
+from kvmha.stack.vms.usage.readings import VmUsage
 
 _COLUMNS = ("vm", "state", "host", "addresses", "memory", "disks (used/size)", "last backup")
 _USAGE = ("up on host", "resident", "CPUs busy", "disk I/O", "network", "average of")

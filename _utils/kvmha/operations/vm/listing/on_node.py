@@ -10,15 +10,15 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, looks
 from kvmha.core.in_parallel import at_once
-from kvmha.disks.sources import path_of
-from kvmha.observing.facts import system as facts
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.vms.libvirt import format_virsh
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.schema import Vm
+from kvmha.observing.readers import on_node as readers
+from kvmha.stack.disks.disk_sources import path_of
+from kvmha.stack.node_calls import NodeContext, looks
+from kvmha.stack.vms.libvirt import format_virsh
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 _BATCHES = 8  # of questions to guest agents: one that hangs delays only its batch
 _NEEDS = BASIC - {Aspect.MINION} | {Aspect.VM_BACKUPS}
@@ -47,9 +47,9 @@ class Overview:
 def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
     """Return this node's share of the list of ``vms``, or of all."""
     named = [vm for vm in here.cluster.vms if not vms or vm.name in vms]
-    node = facts.observe(here, _NEEDS, vms=vms or None, usage=True)
+    node = readers.observe(here, _NEEDS, vms=vms or None, usage=True)
     if node.is_dc and not is_at_rest(node.require(Crm), named):
-        more = facts.observe(here, frozenset({Aspect.SCHEDULE, Aspect.ADOPTION}))
+        more = readers.observe(here, frozenset({Aspect.SCHEDULE, Aspect.ADOPTION}))
         node = replace(node, schedule=more.schedule, adoption=more.adoption)
     seen = Snapshot(0, (node,))
     running = [vm.name for vm in named if seen.hosts(vm.name)]

@@ -8,19 +8,13 @@ from dataclasses import replace
 from kvmha.core.errors import Problem
 from kvmha.core.names import vm_resource
 from kvmha.core.values import canonical
-from kvmha.migration import shortages
-from kvmha.migration.offers import (
-    Fit,
-    Offer,
-    Offers,
-    Start,
-    known,
-)
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms.networks import DIRECT, OWN_BRIDGE
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.resources.rules.objects import Objects
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.needs import Needs
-from kvmha.vms.libvirt.schema_networks import DIRECT, OWN_BRIDGE
+from kvmha.stack.migration import shortages
+from kvmha.stack.migration.offers import Fit, Offer, Offers, Start, known
+from kvmha.stack.resources.rules.objects import Objects
+from kvmha.stack.vms.domain.needs import Needs
 
 UNFIT = "HOST_CANNOT_JOIN"
 _USERS = {"qemu": "QEMU's user", "swtpm": "swtpm's user"}

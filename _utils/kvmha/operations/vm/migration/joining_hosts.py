@@ -6,16 +6,14 @@ from collections.abc import Collection
 from typing import Any
 
 from kvmha.core.errors import Problem, texts
-from kvmha.deployment.decisions import decisions
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.migration import joining, shortages, system_node
-from kvmha.migration.offers import (
-    Question,
-    known,
-)
-from kvmha.migration.system_master import ask
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.vm.migration import joining
+from kvmha.operations.vm.migration.on_master import ask
+from kvmha.stack.migration import on_node, shortages
+from kvmha.stack.migration.offers import Question, known
 
 
 def plan(
@@ -63,7 +61,7 @@ def _judge(
     if not (needs := joining.needs(cluster, of_members)):
         return [], []
     if start and not master.opts.get("test"):
-        Nodes.of(master, pillar, cluster).ask_each(new, system_node.start_libvirt)
+        Nodes.of(master, pillar, cluster).ask_each(new, on_node.start_libvirt)
     of_new = ask(master, spec, new, Question(needs=needs, may_be_bare=not start))
     bare = [node for node, offer in known(of_new).items() if offer.is_bare]
     return joining.check(cluster, of_members, of_new), bare

@@ -14,21 +14,14 @@ from kvmha.core.printable import some
 from kvmha.core.printable import table as aligned
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import canonical
-from kvmha.deployment.decisions import Move
-from kvmha.migration import shortages
-from kvmha.migration.offers import (
-    ABSENT,
-    Fit,
-    Offer,
-    Offers,
-    Running,
-    known,
-)
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.resources.rules.objects import Objects
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.firmware.desired import HOW_TO
-from kvmha.vms.schema import Vm
+from kvmha.operations.deployment.decisions import Move
+from kvmha.stack.migration import shortages
+from kvmha.stack.migration.offers import ABSENT, Fit, Offer, Offers, Running, known
+from kvmha.stack.resources.rules.objects import Objects
+from kvmha.stack.vms.firmware.desired import HOW_TO
 
 Reasons = list[str]
 Matrix = dict[str, dict[str, Reasons]]

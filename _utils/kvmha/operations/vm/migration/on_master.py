@@ -12,24 +12,20 @@ from kvmha.core.errors import Problem, texts
 from kvmha.core.plan import Change, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
-from kvmha.corosync import system_authkey as authkey
-from kvmha.deployment import survey
-from kvmha.deployment.decisions import Move, decisions
-from kvmha.jobs.system_health import latest
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes, required
-from kvmha.migration import moves as migration
-from kvmha.migration import system_node
-from kvmha.migration.offers import (
-    Offers,
-    Question,
-    known,
-)
+from kvmha.jobs.health import latest
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes, required
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired_migration
-from kvmha.vms.libvirt import format_openssh as openssh
+from kvmha.operations.deployment import survey
+from kvmha.operations.deployment.decisions import Move, decisions
+from kvmha.operations.vm.migration import moves as migration
+from kvmha.stack.corosync import authkey
+from kvmha.stack.migration import on_node
+from kvmha.stack.migration.offers import Offers, Question, known
+from kvmha.stack.vms.libvirt import desired_migration
+from kvmha.stack.vms.libvirt import format_openssh as openssh
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -194,7 +190,7 @@ def ask(
     master: Master, spec: dict[str, Any] | None, nodes: Collection[str], question: Question
 ) -> Offers:
     """Put ``question`` to ``nodes``, with one Salt job."""
-    offers = Nodes.of(master, *master.cluster(spec)).try_each(nodes, system_node.offer, question)
+    offers = Nodes.of(master, *master.cluster(spec)).try_each(nodes, on_node.offer, question)
     short = [node for node, offer in known(offers).items() if not offer.answers(question)]
     return {**offers, **dict.fromkeys(short, Unknown("invalid response: a VM is missing"))}
 
@@ -230,7 +226,7 @@ def _plan(master: Master, spec: dict[str, Any] | None) -> tuple[Plan, dict[str, 
     """Return the plan, and the public keys by node; former nodes are left out."""
     pillar, cluster = master.cluster(spec)
     nodes = Nodes.of(master, pillar, cluster)
-    keys = nodes.ask_each(master.in_service(cluster), system_node.identity)
+    keys = nodes.ask_each(master.in_service(cluster), on_node.identity)
     return _compare(master, cluster, to_dict(keys))
 
 

@@ -8,15 +8,15 @@ from kvmha.core.errors import Problem
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.migration import system_node
-from kvmha.migration.moves import failing_starts
-from kvmha.migration.offers import Offers, Question, known
+from kvmha.jobs.job import Job
+from kvmha.jobs.nodes import Nodes
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.disk_differences import BEFORE_RESTART
+from kvmha.operations.vm.migration.moves import failing_starts
+from kvmha.stack.migration import on_node
+from kvmha.stack.migration.offers import Offers, Question, known
+from kvmha.stack.vms.domain.disk_differences import BEFORE_RESTART
 
 
 def failing_restarts(
@@ -34,9 +34,9 @@ def failing_restarts(
             targets[vm] = after
     names = {node for after in targets.values() for node in after}
     question = Question(tuple(sorted(targets)))
-    offers = job.answered(system_node.offer, question)
+    offers = job.answered(on_node.offer, question)
     if rest := _responsive(job.snapshot, names - offers.keys()):
-        offers |= job.nodes.try_each(rest, system_node.offer, question)
+        offers |= job.nodes.try_each(rest, on_node.offer, question)
     failing = failing_starts(job.cluster, offers, targets, names if brings_storage else ())
     return [
         Problem(vm, f"would not start again {_text(reasons)}", code="RESTART_REFUSED")
@@ -66,7 +66,7 @@ def failing_failovers(
     if not targets:
         return []
     question = Question(tuple(targets), compares_disks=True)
-    offers = nodes.try_each(_responsive(snapshot, usable), system_node.offer, question)
+    offers = nodes.try_each(_responsive(snapshot, usable), on_node.offer, question)
     stranded = (
         Problem(vm, f"would not start after a failure, {_text(reasons)}", code="VM_STRANDED")
         for vm, reasons in failing_starts(spec, offers, targets).items()

@@ -6,20 +6,20 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.migration.offers import Question
-from kvmha.migration.system_master import failing_moves
-from kvmha.migration.system_node import offer
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect, Tasks
-from kvmha.operations.vm_move import system_node
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.tasks.record import gives_way
+from kvmha.operations.vm.migration.on_master import failing_moves
+from kvmha.operations.vm.move import on_node
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.migration.on_node import offer
+from kvmha.stack.node_calls import vms_named
+from kvmha.stack.vms.tasks.record import gives_way
 
 
 def apply(
@@ -35,7 +35,7 @@ def apply(
     live = tuple(vm.name for vm in vms_named(master.cluster(None)[1], vms) if vm.migrate)
     question = Question(tuple(vms), live, (to,) if live else ())
     work = partial(_work, vms=tuple(vms), to=to, question=question)
-    focus = Focus(tuple(vms), target=to).asking(system_node.plan, tuple(vms), to)
+    focus = Focus(tuple(vms), target=to).asking(on_node.plan, tuple(vms), to)
     focus, title = focus.asking(offer, question), f"the move of {', '.join(vms)}"
     return run(
         master,
@@ -54,7 +54,7 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
     sources = [job.snapshot.node(host) for host in job.hosts(vms) if host != to]
     unheard = [it.name for it in sources if not it.answered or it.failure]
     job.leave_out(unheard)  # Pacemaker needs no minion there
-    todo = job.ask(_leader(job, job.hosts(vms)), system_node.plan, vms, to)
+    todo = job.ask(_leader(job, job.hosts(vms)), on_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
     is_begun = any(job.snapshot.transition(vm_resource(vm)) for vm in vms)
@@ -69,7 +69,7 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
     def act() -> Plan:
         hosts = job.hosts(todo.interrupted)
         # Not the target: if that dies, the source is left to say so.
-        done = job.ask(_leader(job, hosts or job.hosts(vms)), system_node.move, vms, to, todo)
+        done = job.ask(_leader(job, hosts or job.hosts(vms)), on_node.move, vms, to, todo)
         job.find_power_cuts(hosts)
         return done
 

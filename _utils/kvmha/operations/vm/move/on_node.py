@@ -6,23 +6,23 @@ import time
 from dataclasses import replace
 from functools import partial
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.wait import eventually
-from kvmha.jobs.system_vm_power import folders_in
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import history
-from kvmha.resources import retries
-from kvmha.resources.transition import steering, system_migrations
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.proposal import Proposal, no_worse_than
-from kvmha.resources.transition.system import transition
-from kvmha.vms.system_lock import refuse_busy, vm_locks
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.resources import retries
+from kvmha.stack.resources.transition import migrations as transition_migrations
+from kvmha.stack.resources.transition import simulation, steering
+from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
+from kvmha.stack.resources.transition.transition import transition
+from kvmha.stack.vms.lock import refuse_busy, vm_locks
+from kvmha.stack.vms.vm_power import folders_in
 
 
 @looks
@@ -111,7 +111,7 @@ def plan_cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
             raise Refused(text, hint="wait for its arrival: salt-run kvmha.watch")
         text = f"cancel its migration to {migration.target}"
         changes.append(Change(Action.RUN, f"vm:{vm}", None, text))
-        notes.append(system_migrations.describe(here.runner, migration))
+        notes.append(transition_migrations.describe(here.runner, migration))
     return Plan(tuple(changes), notes=tuple(notes))
 
 
@@ -123,7 +123,7 @@ def cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
     def going_on() -> str:
         migrations = [it for it in _migrations(here, vms).values() if it.state == "migrating"]
         for migration in migrations:  # again, since the agent deletes an older request
-            system_migrations.cancel(here.runner, migration)
+            transition_migrations.cancel(here.runner, migration)
         return "; ".join(migration.text() for migration in migrations)
 
     eventually(going_on, timeout=here.cluster.deadlines.resources / 1000)

@@ -6,17 +6,17 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
-from kvmha.jobs import system_vm_power as power
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
-from kvmha.migration.system_master import failing_moves
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect
-from kvmha.operations.vm_power import system_resume
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.vm.migration.on_master import failing_moves
+from kvmha.operations.vm.power import resume
+from kvmha.stack.node_calls import vms_named
+from kvmha.stack.vms import vm_power
 
 
 def stop(
@@ -31,7 +31,7 @@ def stop(
     """Stop ``vms`` and keep them stopped; see ``salt-run kvmha.stop_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work = partial(_stop, vms=tuple(vms), force=force)
-    focus = Focus(tuple(vms), any_node=True).asking(power.plan_stop, tuple(vms), force)
+    focus = Focus(tuple(vms), any_node=True).asking(vm_power.plan_stop, tuple(vms), force)
     title = f"the stop of {', '.join(vms)}"
     return run(
         master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC, focus=focus
@@ -43,11 +43,11 @@ def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
     if force:  # only its host can cut the power of a VM
         refuse(job.snapshot.unknown(Aspect.HOST, hosts))
     leader = job.leader(preferring=hosts)  # only a VM's host knows whether it was forced off
-    todo = job.ask(leader, power.plan_stop, vms, force)
+    todo = job.ask(leader, vm_power.plan_stop, vms, force)
 
     def act() -> Plan:
         nodes = hosts if force and hosts else [leader]
-        done = job.ask_each(nodes, power.stop, vms, force)
+        done = job.ask_each(nodes, vm_power.stop, vms, force)
         if not force:
             job.find_power_cuts(hosts)
         return max(done.values(), key=lambda plan: len(plan.changes))  # of the node that wrote
@@ -69,7 +69,7 @@ def start(
     named = vms_named(master.cluster(None)[1], vms)
     refuse([f"{vm.name} has stopped: true in the pillar {hint}" for vm in named if vm.stopped])
     work = partial(_start, vms=tuple(vms))
-    focus = Focus(tuple(vms), any_node=True).asking(power.plan_start, tuple(vms))
+    focus = Focus(tuple(vms), any_node=True).asking(vm_power.plan_start, tuple(vms))
     title = f"the start of {', '.join(vms)}"
     return run(
         master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC, focus=focus
@@ -81,9 +81,9 @@ def _resume(job: Job, vm: str) -> Step | None:
     hosts = job.snapshot.hosts(vm)
     if not hosts or hosts != job.snapshot.paused(vm):
         return None
-    if not (todo := job.ask(hosts[0], system_resume.plan_resume, vm)):
+    if not (todo := job.ask(hosts[0], resume.plan_resume, vm)):
         return None
-    return Step(todo, lambda: job.ask(hosts[0], system_resume.resume, vm), f"resuming {vm}")
+    return Step(todo, lambda: job.ask(hosts[0], resume.resume, vm), f"resuming {vm}")
 
 
 def _start(job: Job, vms: tuple[str, ...]) -> Work:
@@ -93,7 +93,7 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
     leader = job.leader(
         preferring=[it.name for it in job.snapshot.nodes if all(map(it.has_mounted, homes))]
     )
-    todo = job.ask(leader, power.plan_start, vms)
+    todo = job.ask(leader, vm_power.plan_start, vms)
     resumes = {vm: step for vm in vms if (step := _resume(job, vm))}
     if not todo:
         notes = [f"{vm} runs already" for vm in vms if vm not in resumes]
@@ -103,7 +103,7 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
     def act() -> Plan:
         due = {change.address for change in todo.changes}
         others = tuple(vm for vm in vms if vm not in resumes or f"vm:{vm}" in due)
-        return job.ask(leader, power.start, others, todo)
+        return job.ask(leader, vm_power.start, others, todo)
 
     return Work(
         [Step(todo, act, f"starting {', '.join(vms)}"), *resumes.values()],

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import pause
-from kvmha.observing.facts.system_incidents import RECORDS
-from kvmha.vms import system_move as moves
-from kvmha.vms import system_stalls as stalls
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots.system_guest import Guest
+from kvmha.observing.readers.incidents import RECORDS
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.vms import moves, stalls
+from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.snapshots.guest import Guest
 
 _IO_ERROR = "paused (I/O error)"
 _RESUMABLE = (_IO_ERROR, *(f"paused ({it})" for it in ("user", "watchdog", "unknown", "api error")))

@@ -10,46 +10,41 @@ from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, lasts
 from kvmha.core import files
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Plan, restart_command
-from kvmha.host import system as host
-from kvmha.host import system_homes as homes
-from kvmha.operations.vm_relocation import system_plan as plans
-from kvmha.operations.vm_relocation import system_resource as resource
-from kvmha.operations.vm_restart import system_node as restart
-from kvmha.resources.system_ties import tie
-from kvmha.resources.transition.proposal import no_worse_than
-from kvmha.resources.transition.system import transition
-from kvmha.resources.vms import on_filesystem
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms import system_folder as folders
-from kvmha.vms import system_move as moves
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms import system_seed as seeds
-from kvmha.vms.firmware import system as firmware
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.system_lock import vm_lock
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import DISK_MOVE
+from kvmha.operations.vm.relocation import plan, resource
+from kvmha.operations.vm.restart import on_node as restart
+from kvmha.stack.host import homes, host
+from kvmha.stack.node_calls import NodeContext, lasts
+from kvmha.stack.resources.system_ties import tie
+from kvmha.stack.resources.transition.proposal import no_worse_than
+from kvmha.stack.resources.transition.transition import transition
+from kvmha.stack.resources.vms import on_filesystem
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms import folders, moves, running_disks, seeds
+from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import vm_lock
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import DISK_MOVE
 
 STOPPED_SECONDS = 180.0  # after which the VM starts by itself; half of them are for the copy
 
 
 def move(here: NodeContext, name: str, allow: AllowanceLike) -> Plan:
     """Move the VM ``name``, or clean up after its move; return what was done."""
-    machine = plans.machine_of(here, name)
+    machine = plan.machine_of(here, name)
     entry = homes.wanted(machine.cluster, machine.vm)
     old, new = str(machine.folder), machine.cluster.folder_of(entry)
     _require_mounted(old, new)
     with tasks.running(old, DISK_MOVE, here.node, here.tell, new) as task:
-        todo = plans.of_vm(machine)
+        todo = plan.of_vm(machine)
         todo.refuse_above(allow)
-        is_down = plans.is_half_restarted(machine)
+        is_down = plan.is_half_restarted(machine)
         if not is_down:
             machine.running()
         _tidy_up(here, machine)
@@ -73,19 +68,17 @@ def _move(
     here: NodeContext, machine: Machine, task: tasks.Task, todo: Plan, *, is_down: bool
 ) -> Plan:
     runner, spec, vm = here.runner, machine.cluster, machine.vm
-    entry, copier = homes.wanted(spec, vm), plans.copier_of(machine)
+    entry, copier = homes.wanted(spec, vm), plan.copier_of(machine)
     notes = _copy_ahead(here, machine, task, copier)
     running = None if is_down else machine.running()
 
     def check() -> None:
         now = machine.running()
-        if (now is None) != (running is None) or (
-            now is not None and plans.held_open(machine, now)
-        ):
+        if (now is None) != (running is None) or (now is not None and plan.held_open(machine, now)):
             raise KvmhaError(f"{vm.name} was started or stopped during its move", hint=DEPLOY)
         copier.require_current()
 
-    if is_down or (running is not None and plans.held_open(machine, running)):
+    if is_down or (running is not None and plan.held_open(machine, running)):
         task.report(f"restarting {vm.name}")
         notes += _restart(here, vm.name, todo, lambda: _while_stopped(machine, task, copier, todo))
     else:
@@ -112,7 +105,7 @@ def _copy_ahead(
     copier.record()
     done = running_disks.copy_in(task, runner, blocks, spec, vm)
     tie(runner, on_filesystem(vm, home))
-    copier.staying = plans.staying(machine)  # one may have been converted
+    copier.staying = plan.staying(machine)  # one may have been converted
     try:
         copier.copy(runner, task, only_large=True)
     except KvmhaError:

@@ -8,34 +8,30 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, vm_named
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.disks.sources import path_of
-from kvmha.host import system_homes as homes
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.crm import of_crm_mon
 from kvmha.observing.facts.leader import leader
-from kvmha.operations.vm_relocation import system_resource as resource
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import retries
-from kvmha.resources.transition import steering
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_folder as folders
-from kvmha.vms import system_images as images
-from kvmha.vms import system_leftovers as leftovers
-from kvmha.vms import system_move as moves
-from kvmha.vms import system_places as places
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import build
-from kvmha.vms.domain.desired_disks import seed_path
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware.desired_xml import EMULATED
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots.format_catalogue import DELETE
-from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.system_lock import unless_busy
+from kvmha.operations.vm.relocation import resource
+from kvmha.stack.disks.disk_sources import path_of
+from kvmha.stack.host import homes
+from kvmha.stack.node_calls import NodeContext, vm_named
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import retries
+from kvmha.stack.resources.transition import steering
+from kvmha.stack.vms import folders, images, leftovers, moves, places
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.desired import build
+from kvmha.stack.vms.domain.desired_disks import seed_path
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware.desired_xml import EMULATED
+from kvmha.stack.vms.lock import unless_busy
+from kvmha.stack.vms.snapshots.format_catalogue import DELETE
+from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.snapshots.machine import Machine
 
 
 def plan(here: NodeContext) -> Plan:

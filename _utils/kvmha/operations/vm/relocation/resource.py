@@ -14,19 +14,19 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system_homes as homes
-from kvmha.jobs.system_vm_power import primitive
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import retries, storage_watch, vms
-from kvmha.resources.agents import switch, system_switch
-from kvmha.resources.system_ties import tie, untie
-from kvmha.resources.transition import steering
-from kvmha.resources.transition.proposal import Edit
-from kvmha.resources.transition.system import BUSY_SECONDS, TRIES, plain, transition
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_move as moves
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.host import homes
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import retries, storage_watch, vms
+from kvmha.stack.resources.agents import switch, system_switch
+from kvmha.stack.resources.system_ties import tie, untie
+from kvmha.stack.resources.transition import steering
+from kvmha.stack.resources.transition.proposal import Edit
+from kvmha.stack.resources.transition.transition import BUSY_SECONDS, TRIES, plain, transition
+from kvmha.stack.vms import moves
+from kvmha.stack.vms.vm_power import primitive
 
 _SAVE_SECONDS = 60
 

@@ -11,25 +11,21 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.host import system as host
-from kvmha.operations.vm_rename.substitution import Substitution
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import SCRATCH
-from kvmha.vms import desired_monitor
-from kvmha.vms import system_folder as folders
-from kvmha.vms import system_leftovers as leftovers
-from kvmha.vms import system_move as moves
-from kvmha.vms import system_names as names
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.desired import build
-from kvmha.vms.domain.desired_disks import RECORD as DISKS
-from kvmha.vms.format_image import identify
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.libvirt.system_dry_run import refusal
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.system_names import Rename
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.operations.vm.rename.substitution import Substitution
+from kvmha.stack.host import host
+from kvmha.stack.vm_backup.format_records import SCRATCH
+from kvmha.stack.vms import desired_monitor, folders, leftovers, moves, names
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.desired import build
+from kvmha.stack.vms.domain.desired_disks import RECORD as DISKS
+from kvmha.stack.vms.format_image import identify
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.dry_run import refusal
+from kvmha.stack.vms.names import Rename
+from kvmha.stack.vms.snapshots import catalogues
 
 _LARGEST_HEADER = 2 * MIB  # one cluster of qcow2
 

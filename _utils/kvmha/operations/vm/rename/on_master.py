@@ -5,18 +5,18 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.operations.vm_relocation.system_node import link_tpm
-from kvmha.operations.vm_rename.system_node import plan_rename, refuse_defined, rename
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_names import HOW_TO
+from kvmha.operations.vm.relocation.on_node import link_tpm
+from kvmha.operations.vm.rename.on_node import plan_rename, refuse_defined, rename
+from kvmha.stack.node_calls import vm_named
+from kvmha.stack.vms.names import HOW_TO
 
 
 def apply(

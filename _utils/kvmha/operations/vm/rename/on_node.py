@@ -6,23 +6,23 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.operations.vm_rename import system_files as rename_files
-from kvmha.operations.vm_rename.substitution import Substitution
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import settings
-from kvmha.resources import retries
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.proposal import Edit, no_worse_than
-from kvmha.resources.transition.system import plain, transition
-from kvmha.vms import system_lock as lock
-from kvmha.vms.adopt.system_pending import DEFINITIONS
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.system_names import Rename
+from kvmha.operations.vm.rename import files
+from kvmha.operations.vm.rename.substitution import Substitution
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.resources import retries
+from kvmha.stack.resources.transition import simulation
+from kvmha.stack.resources.transition.proposal import Edit, no_worse_than
+from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.vms import lock
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.names import Rename
+from kvmha.stack.vms.pending_adoption import DEFINITIONS
 
 _STATUS = "salt-run kvmha.status"
 
@@ -39,7 +39,7 @@ def refuse_defined(here: NodeContext, vm: str) -> None:
 @looks
 def plan_rename(here: NodeContext, vm: str) -> Plan:
     """Return what gives ``vm`` its name in the pillar; raise Refused for an obstacle."""
-    if not (job := rename_files.due(here.runner, here.cluster, here.vm(vm))):
+    if not (job := files.due(here.runner, here.cluster, here.vm(vm))):
         return Plan(notes=(f"{vm} has this name already",))
     todo = _plan(here, job)[1]
     return replace(todo, impact=(*lock.refuse_busy(f"{job.mounts[0]}/{job.old}"), *todo.impact))
@@ -49,16 +49,16 @@ def plan_rename(here: NodeContext, vm: str) -> Plan:
 def rename(here: NodeContext, vm: str, approved: Plan) -> Plan:
     """Do that, unless it interrupts more than the ``approved`` plan."""
     runner, entry = here.runner, here.vm(vm)
-    if not (job := rename_files.due(runner, here.cluster, entry)):
+    if not (job := files.due(runner, here.cluster, entry)):
         return Plan()
     old, new = (f"{job.mounts[0]}/{name}" for name in (job.old, job.new))
     with lock.vm_lock(old, "a rename"), lock.vm_lock(new, "a rename"):
         job, todo = _plan(here, job)
         no_worse_than(approved)(todo)
-        rename_files.write(job)
+        files.write(job)
         transition(runner, _stop(here, job), no_worse_than(approved), here.tell)
         _require_off(here, job.old)
-        rename_files.move(here.cluster, entry, job)
+        files.move(here.cluster, entry, job)
 
         def switch(root: Any) -> None:
             _require_off(here, job.old)
@@ -66,7 +66,7 @@ def rename(here: NodeContext, vm: str, approved: Plan) -> Plan:
 
         edit = plain(runner, f"rename {job.old}", switch, vm_resource(vm))
         done = transition(runner, edit, no_worse_than(approved), here.tell)
-        rename_files.write(replace(job, is_done=True))
+        files.write(replace(job, is_done=True))
     if job.starts and not retries.hosts(pacemaker.status(runner), vm_resource(vm)):
         hint = f"salt-run kvmha.explain {vm}"
         raise KvmhaError(f"{vm} has its new name, but has not started", hint=hint)
@@ -83,7 +83,7 @@ def _plan(here: NodeContext, job: Rename) -> tuple[Rename, Plan]:
     if _primitive(root, job.new) is not None:
         raise Refused(f"the cluster has another VM named {job.new}", hint="choose another name")
     if primitive.xpath("*/nvpair[@name='monitor_scripts']"):
-        rename_files.refuse_other_checks(here.cluster, here.vm(job.new), job.old)
+        files.refuse_other_checks(here.cluster, here.vm(job.new), job.old)
     job = replace(job, starts=job.starts or not settings.is_stopped(primitive))
     stop = _stop(here, job)(base)
     if stop.after.get(old):

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.names import VM_PREFIX, vm_resource
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import QEMU_LOGS
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import QEMU_LOGS
 
 _REFERENCES = ("id", "id-ref", "rsc", "with-rsc", "first", "then", "reference", "attribute")
 _PRIMITIVES = "configuration/resources//primitive[@id=$vm or @id=$up]"

@@ -6,19 +6,19 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vms_named
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import texts
 from kvmha.core.plan import Plan
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, preview, run
-from kvmha.migration.offers import Question
-from kvmha.migration.system_master_starts import failing_restarts
-from kvmha.migration.system_node import offer
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, preview, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.vm_restart.system_node import longest, plan_restart, restart
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.vm.migration.starts import failing_restarts
+from kvmha.operations.vm.restart.on_node import longest, plan_restart, restart
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.migration.on_node import offer
+from kvmha.stack.node_calls import vms_named
 
 
 def apply(

@@ -13,27 +13,24 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, acts, looks
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
-from kvmha.jobs.system_vm_power import cut_power
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import transitions
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import history
-from kvmha.resources import migration_time, retries
-from kvmha.resources.transition import consequences, services, steering
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.consequences import Consequence
-from kvmha.resources.transition.proposal import no_worse_than
-from kvmha.resources.transition.system import plain, transition
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import stop_time
-from kvmha.vms import system_lock as lock
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import pacemaker, transitions
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.resources import migration_time, retries
+from kvmha.stack.resources.transition import consequences, services, simulation, steering
+from kvmha.stack.resources.transition.consequences import Consequence
+from kvmha.stack.resources.transition.proposal import no_worse_than
+from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.vms import lock, stop_time
+from kvmha.stack.vms.vm_power import cut_power
 
 
 @looks

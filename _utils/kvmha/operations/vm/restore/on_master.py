@@ -10,15 +10,15 @@ from kvmha.core import printable
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
-from kvmha.jobs.system_job import Job, refuse
-from kvmha.jobs.system_runner import Step, Work, command_line, run
+from kvmha.jobs.job import Job, refuse
+from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.resources import lvm
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vm_backup.restore import system_node
-from kvmha.vm_backup.restore.domain import entry_note
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vm_backup.store.system_source import require_name
+from kvmha.operations.vm.restore import on_node
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.stack.resources import lvm
+from kvmha.stack.vm_backup.desired_domain import entry_note
+from kvmha.stack.vm_backup.store.source import require_name
 
 
 def apply(
@@ -46,7 +46,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     others = [host for host in snapshot.hosts(name) if host not in managed]
     refuse([f"{name} runs on {host}, and not as a VM of the pillar {hint}" for host in others])
     node = node_with_storage(job, name)
-    seen = job.ask(node, system_node.preview, request)
+    seen = job.ask(node, on_node.preview, request)
     todo, request = seen.plan, replace(request, backup=printable.line(seen.backup))
     entry |= printable.data(seen.entry, printable.line)
     adding = [entry_note(entry)] if entry else []
@@ -57,9 +57,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     def restore() -> Plan:
         for note in todo.notes:  # while it can still be cancelled
             job.master.progress(f"  {note}")
-        return Plan(
-            todo.changes, notes=job.task(node, system_node.restore, request, todo.digest).notes
-        )
+        return Plan(todo.changes, notes=job.task(node, on_node.restore, request, todo.digest).notes)
 
     command = ("restore_vm", *request.words())
     consent = f" confirm={name} allow='{{data_loss: [{name}]}}'" if todo.disruption else ""

@@ -9,21 +9,13 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.wait import eventually
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.host import system_room as room
-from kvmha.jobs import system_vm_power as vm_power
-from kvmha.jobs.system_runner import command_line
-from kvmha.migration.system_node import check_start
-from kvmha.storage.lvm import system as lvm
-from kvmha.vm_backup.restore import system_stop as stop
-from kvmha.vm_backup.restore.domain import entry_note, with_new_generation
-from kvmha.vm_backup.restore.system_survey import (
+from kvmha.jobs.runner import command_line
+from kvmha.operations.vm.restore import stop
+from kvmha.operations.vm.restore.survey import (
     Destination,
     Record,
     Request,
@@ -34,17 +26,24 @@ from kvmha.vm_backup.restore.system_survey import (
     survey,
     xml_path,
 )
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store.system_losses import record_loss
-from kvmha.vm_backup.transfer.system_load import Damaged, load, verify
-from kvmha.vms.cdrom import system_boot as cdrom_boot
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_disks import FINISHED
-from kvmha.vms.firmware.system_state import FirmwareState
-from kvmha.vms.system_disks import note_install
-from kvmha.vms.system_lock import refuse_busy
-from kvmha.vms.tasks.record import RESTORE
-from kvmha.vms.tasks.system import Task, running
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.host import room
+from kvmha.stack.migration.on_node import check_start
+from kvmha.stack.node_calls import NodeContext, lasts, looks
+from kvmha.stack.storage.lvm import lvm
+from kvmha.stack.vm_backup.desired_domain import entry_note, with_new_generation
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store.losses import record_loss
+from kvmha.stack.vm_backup.transfer.load import Damaged, load, verify
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_disks import FINISHED
+from kvmha.stack.vms.firmware.state import FirmwareState
+from kvmha.stack.vms.lock import refuse_busy
+from kvmha.stack.vms.tasks.record import RESTORE
+from kvmha.stack.vms.tasks.tasks import Task, running
+from kvmha.stack.vms.vm_disks import note_install
 
 _FREEING_SECONDS = 120.0
 

@@ -11,17 +11,17 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import CommandFailed, Refused, TimedOut
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually, pause
-from kvmha.jobs import system_vm_power as vm_power
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources import retries
-from kvmha.vm_backup.restore import system_volumes as volumes
-from kvmha.vm_backup.restore.system_survey import Restore
-from kvmha.vms.system_processes import guests
-from kvmha.vms.tasks.system import Task
+from kvmha.operations.vm.restore import volumes
+from kvmha.operations.vm.restore.survey import Restore
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources import retries
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.processes import guests
+from kvmha.stack.vms.tasks.tasks import Task
 
 _POLL_SECONDS, _UNLOCK_SECONDS = 5.0, 15.0
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")

@@ -7,30 +7,26 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files, records, values
 from kvmha.core.errors import InvalidInput, Refused
 from kvmha.core.plan import DEPLOY
-from kvmha.disks import sources as disk_sources
-from kvmha.disks import system_io as disk_io
-from kvmha.host import system as host
-from kvmha.host import system_room as room
-from kvmha.jobs.system_runner import command_line
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.reader import read_part
-from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vm_backup.store.system_source import Backup, find, require_name
-from kvmha.vms import system_claims as claims
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_move as moves
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import complete
-from kvmha.vms.domain.desired_disks import unwritten
-from kvmha.vms.firmware.desired_xml import store_name, store_path
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_catalogue as catalogue
-from kvmha.vms.system_names import require_renamed
+from kvmha.jobs.runner import command_line
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.reader import read_part
+from kvmha.model.vms import Vm
+from kvmha.stack.disks import disk_io, disk_sources
+from kvmha.stack.host import host, room
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vm_backup.format_records import SavedDisk
+from kvmha.stack.vm_backup.store.source import Backup, find, require_name
+from kvmha.stack.vms import claims, moves, vm_disks
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import complete
+from kvmha.stack.vms.domain.desired_disks import unwritten
+from kvmha.stack.vms.firmware.desired_xml import store_name, store_path
+from kvmha.stack.vms.names import require_renamed
+from kvmha.stack.vms.snapshots import catalogues
 
 _VERSION = 1
 _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or @device!='disk')]"
@@ -168,18 +164,18 @@ def survey(here: NodeContext, request: Request) -> Restore:
     saved = backup.xml()
     listed = next((vm for vm in here.cluster.vms if vm.name == name), None)
     folder = _folder(here.cluster, name, listed, saved)
-    root, left_out = restore_domain.hardware(saved, name, backup.disks)
-    restore_domain.identify(here.cluster, root, saved, is_clone=is_clone)
-    restore_domain.place(root, saved, str(folder), backup.disks)
+    root, left_out = desired_domain.hardware(saved, name, backup.disks)
+    desired_domain.identify(here.cluster, root, saved, is_clone=is_clone)
+    desired_domain.place(root, saved, str(folder), backup.disks)
     if listed:
         vm, cluster, entry = listed, here.cluster, {}
     else:
-        entry = restore_domain.entry(here.cluster, root, saved, backup.disks, is_clone=is_clone)
+        entry = desired_domain.entry(here.cluster, root, saved, backup.disks, is_clone=is_clone)
         vm = _read_entry(entry)
         cluster = replace(here.cluster, vms=(*here.cluster.vms, vm))
     before = _before(folder)
     if before.xml and listed and not is_clone:
-        xml, left_out = restore_domain.with_identity(before.xml, vm, root), []
+        xml, left_out = desired_domain.with_identity(before.xml, vm, root), []
     else:
         xml = domain.render(complete(cluster, vm, root, {}))
     disks = _destinations(cluster, vm, domain.parse(xml), backup)
@@ -306,7 +302,7 @@ def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
 def _refuse_unfit(here: NodeContext, restore: Restore) -> None:
     cluster, vm = here.cluster, restore.vm
     require_renamed(cluster, vm)
-    if names := catalogue.names(cluster, vm):
+    if names := catalogues.names(cluster, vm):
         hint = f"delete them, see salt-run kvmha.snapshots {vm.name}; or restore with to=NAME"
         raise Refused(f"{vm.name} has snapshots: {', '.join(names)}", hint=hint)
     if restore.encrypted and restore.before.xml:

@@ -9,14 +9,14 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.values import MIB
-from kvmha.host import system_processes as processes
-from kvmha.resources import lvm
-from kvmha.resources.transition import steering
-from kvmha.resources.transition.system import plain, transition
-from kvmha.vm_backup.restore.system_survey import Restore
+from kvmha.operations.vm.restore.survey import Restore
+from kvmha.stack.host import processes
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.resources import lvm
+from kvmha.stack.resources.transition import steering
+from kvmha.stack.resources.transition.transition import plain, transition
 
 _STAY_SECONDS = 7200.0
 _SLOWEST_RATE = 5 * MIB  # per second

@@ -7,19 +7,19 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.calls.system_node_calls import vm_named
 from kvmha.core import printable, values
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.core.printable import table
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
-from kvmha.jobs.system_runner import Step, Work, run
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job
+from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.vm_snapshot import system_node as snapshot_node
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.snapshots import listing
-from kvmha.vms.snapshots.system_checks import require_name
+from kvmha.operations.vm.snapshot import on_node
+from kvmha.stack.node_calls import vm_named
+from kvmha.stack.vms.snapshots import listing
+from kvmha.stack.vms.snapshots.checks import require_name
 
 _COLUMNS = ("vm", "snapshot", "state", "taken", "size", "quiesced", "description")
 
@@ -33,12 +33,12 @@ def create(
 
     def work(job: Job) -> Work:
         node = node_with_files(job, vm)
-        todo = job.ask(node, snapshot_node.plan_create, vm, name)
-        act = partial(job.ask, node, snapshot_node.create, vm, name, description)
+        todo = job.ask(node, on_node.plan_create, vm, name)
+        act = partial(job.ask, node, on_node.create, vm, name, description)
         return _work(todo, act, f"taking the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
-    focus = Focus((vm,)).asking(snapshot_node.plan_create, vm, name)
+    focus = Focus((vm,)).asking(on_node.plan_create, vm, name)
     return run(master, f"a snapshot of {vm}", work, needs=BASIC, focus=focus, confirm="", test=test)
 
 
@@ -49,13 +49,13 @@ def delete(
 
     def work(job: Job) -> Work:
         node = node_with_files(job, vm)
-        todo = job.ask(node, snapshot_node.plan_delete, vm, name)
-        act = partial(job.task, node, snapshot_node.delete, vm, name)
+        todo = job.ask(node, on_node.plan_delete, vm, name)
+        act = partial(job.task, node, on_node.delete, vm, name)
         steps = _work(todo, act, f"deleting the snapshot {name} of {vm}")
         return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
-    focus = Focus((vm,)).asking(snapshot_node.plan_delete, vm, name)
+    focus = Focus((vm,)).asking(on_node.plan_delete, vm, name)
     return run(
         master,
         f"the deletion of a snapshot of {vm}",
@@ -80,14 +80,14 @@ def revert(
 
     def work(job: Job) -> Work:
         node = node_with_files(job, vm)
-        todo = job.ask(node, snapshot_node.plan_revert, vm, name)
-        act = partial(job.ask, node, snapshot_node.revert, vm, name)
+        todo = job.ask(node, on_node.plan_revert, vm, name)
+        act = partial(job.ask, node, on_node.revert, vm, name)
         steps = _work(todo, act, f"reverting {vm} to {name}")
         effect = f"discards all that {vm} has written since {name}, and later snapshots"
         return replace(steps, confirm=vm, effect=effect)
 
     vm_named(master.cluster(None)[1], vm)
-    focus = Focus((vm,)).asking(snapshot_node.plan_revert, vm, name)
+    focus = Focus((vm,)).asking(on_node.plan_revert, vm, name)
     return run(
         master,
         f"the revert of {vm}",
@@ -104,9 +104,9 @@ def listed(master: Master, vm: str = "") -> dict[str, Any]:
     """Return the ``snapshots`` of ``vm``, or of all VMs; see ``salt-run kvmha.snapshots``."""
     if vm:
         vm_named(master.cluster(None)[1], vm)
-    focus = Focus(any_node=True).asking(snapshot_node.listed)
+    focus = Focus(any_node=True).asking(on_node.listed)
     job = Job.begin(master, "the list of snapshots", test=True, needs=BASIC, focus=focus)
-    usages = job.ask(_reader(job), snapshot_node.listed)
+    usages = job.ask(_reader(job), on_node.listed)
     rows = {name: listing.rows(usage) for name, usage in usages.items() if vm in ("", name)}
     return {"time": job.snapshot.time, "snapshots": rows}
 

@@ -6,26 +6,23 @@ import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from kvmha.calls.system_node_calls import NodeContext, acts, lasts, looks
 from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.host import system as host
-from kvmha.jobs import system_vm_power as power
-from kvmha.migration.system_node import check_start
-from kvmha.spec.rule_helpers import known
-from kvmha.storage import system_answers as answers
-from kvmha.vms import system_freeze as freezes
-from kvmha.vms.domain import overlays
-from kvmha.vms.snapshots import system as snapshots
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots import system_checks as checks
-from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, Usage
-from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.system_lock import refuse_busy, vm_lock
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import MERGE
+from kvmha.model.rule_helpers import known
+from kvmha.stack.host import host
+from kvmha.stack.migration.on_node import check_start
+from kvmha.stack.node_calls import NodeContext, acts, lasts, looks
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import freezes, vm_power
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.lock import refuse_busy, vm_lock
+from kvmha.stack.vms.snapshots import catalogues, checks, snapshots
+from kvmha.stack.vms.snapshots.format_catalogue import CREATE, DELETE, Usage
+from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import MERGE
 
 
 @looks
@@ -108,7 +105,7 @@ def plan_revert(here: NodeContext, vm: str, name: str) -> Plan:
         }
         notes = [f"{path} keeps its data; the next deployment adds it again" for path in newer]
     assert saved is not None
-    stop = power.plan_stop(here, (vm,), force=True)
+    stop = vm_power.plan_stop(here, (vm,), force=True)
     if root is not None:
         notes += check_start(here, root, stops=bool(stop.disruption))
     text = f"revert to {name}, taken {values.utc(saved.time)}"
@@ -132,11 +129,11 @@ def revert(here: NodeContext, vm: str, name: str) -> Plan:
 
     def stop() -> None:
         here.tell(f"powering off {vm}")
-        power.stop(here, (vm,), force=True)
+        vm_power.stop(here, (vm,), force=True)
 
     def start() -> None:
         here.tell(f"{vm} is reverted; starting it")
-        started.extend(power.start(here, (vm,)).notes)
+        started.extend(vm_power.start(here, (vm,)).notes)
 
     done = _locked(here, vm, lambda machine: snapshots.revert(machine, name, stop, start))
     return done.noted(*started)

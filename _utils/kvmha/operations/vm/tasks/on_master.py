@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from kvmha.calls.system_node_calls import vm_named, vms_named
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.printable import table
 from kvmha.core.values import age
-from kvmha.jobs.system_focus import Focus
-from kvmha.jobs.system_job import Job
+from kvmha.jobs.focus import Focus
+from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.operations.vm_move import system_node as vm_move
-from kvmha.operations.vm_tasks import system_node
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.vms.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, Record
+from kvmha.operations.vm.move import on_node as vm_move
+from kvmha.operations.vm.tasks import on_node
+from kvmha.stack.node_calls import vm_named, vms_named
+from kvmha.stack.vms.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, Record
 
 _COLUMNS = ("VM", "task", "node", "user", "began", "state", "")
 _ANY = Focus(any_node=True)
@@ -51,7 +51,7 @@ def text(answer: Mapping[str, Any]) -> str:
 
 def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
     """End the tasks and the migrations of ``vms``; see ``salt-run kvmha.cancel``."""
-    from kvmha.operations.vm_clone.system_master import abandon  # noqa: PLC0415 - ADR 80
+    from kvmha.operations.vm.clone.on_master import abandon  # noqa: PLC0415 - ADR 80
 
     if not vms:
         vms_named(master.cluster(None)[1], vms)
@@ -77,7 +77,7 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
         note = f"{task.vm}: {_progress(task)}"
         if not test:
             master.progress(f"{task.vm}: cancelling {what}")
-            note = printable.line(job.ask(reader, system_node.cancel, mount, task))
+            note = printable.line(job.ask(reader, on_node.cancel, mount, task))
         change = Change(Action.RUN, f"vm:{task.vm}", None, f"cancel {what}")
         plans.append(Plan((change,), notes=(note,) if note else ()))
     plans += [abandon(job, it.task.vm, test=test) for it in killed]
@@ -93,7 +93,7 @@ def _end_installer(job: Job, found: _Found, *, test: bool) -> Plan:
         is_up = task.node in {it.name for it in job.cluster.nodes} - {*seen.offline}
         is_unknown = is_up and seen.cannot_tell([task.node], is_address=False)
         for node in seen.hosts(task.vm) or [task.node if is_unknown else reader]:
-            job.ask(node, system_node.end_installer, mount, task.vm)
+            job.ask(node, on_node.end_installer, mount, task.vm)
     text = f"cancel its interrupted installation on {task.node}"
     return Plan((Change(Action.RUN, f"vm:{task.vm}", None, text),))
 
@@ -116,7 +116,7 @@ def _read(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
         for node in job.snapshot.nodes:
             if node.is_quorate and node.has_mounted(mount) and mount not in node.failing_mounts:
                 try:
-                    tasks = job.ask(node.name, system_node.listed, mount)
+                    tasks = job.ask(node.name, on_node.listed, mount)
                 except KvmhaError as error:
                     reason = str(error)
                     continue

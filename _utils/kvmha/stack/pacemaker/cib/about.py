@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from kvmha.pacemaker.cib.match import RESOURCES
+from kvmha.stack.pacemaker.cib.match import RESOURCES
 
 _OBJECT = re.compile(r"cib:\w+/([^/@]+)")
 # Who waits, or follows: the other one of the two is not disturbed by a constraint.

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from kvmha.core import secrets
-from kvmha.pacemaker.cib.document import SECRET
-from kvmha.pacemaker.cib.ids import derived_id
-from kvmha.pacemaker.cib.match import RESOURCES
+from kvmha.stack.pacemaker.cib.document import SECRET
+from kvmha.stack.pacemaker.cib.ids import derived_id
+from kvmha.stack.pacemaker.cib.match import RESOURCES
 
 _SECTION_SETS = {"crm_config": "property", "rsc_defaults": "rsc_defaults",
                  "op_defaults": "op_defaults"}  # fmt: skip

@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import recent_per_look
-from kvmha.pacemaker.cib.types import Exact, Types
+from kvmha.stack.pacemaker.cib.types import Exact, Types
 
 # What `cibadmin --empty` of Pacemaker 2.1 prints: the base of a plan before there is a cluster.
 EMPTY = """\

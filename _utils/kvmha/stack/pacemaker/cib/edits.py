@@ -6,11 +6,11 @@ from typing import Any
 
 from kvmha.core.errors import Problem
 from kvmha.core.plan import Action, Change
-from kvmha.pacemaker.cib import xml as cib_xml
-from kvmha.pacemaker.cib.address import address, summary
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.cib.ids import NAMED
-from kvmha.pacemaker.cib.match import SETS, WRAPPERS
+from kvmha.stack.pacemaker.cib import xml
+from kvmha.stack.pacemaker.cib.address import address, summary
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pacemaker.cib.ids import NAMED
+from kvmha.stack.pacemaker.cib.match import SETS, WRAPPERS
 
 
 class Edits:
@@ -38,7 +38,7 @@ class Edits:
         where, old = address(element), summary(element, "")
         while True:
             parent = element.getparent()
-            cib_xml.remove(element)
+            xml.remove(element)
             for identity in [part.get("id") for part in element.iter() if has_id(part)]:
                 self.ids.pop(identity, None)
             if len(parent) or parent.tag not in SETS | WRAPPERS or parent in self.claims:

@@ -6,9 +6,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from kvmha.agents.state import ARRIVING, KEEP, UNCHECKED
 from kvmha.core import printable
 from kvmha.core.names import vm_name_of
+from kvmha.stack.agents.state import ARRIVING, KEEP, UNCHECKED
 
 _MEMBERS = "status/node_state[@join='member'][@crmd='online' or @crmd > 0]"
 _PINS = f"{_MEMBERS}/transient_attributes/*/nvpair[starts-with(@name, '{KEEP}')]"

@@ -14,10 +14,10 @@ from typing import Any
 from kvmha.core import typed_values
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import age, boolean, canonical_name, timestamp, utc
-from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.match import RESOURCES
-from kvmha.pacemaker.cib.spelling import same_attribute
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.pacemaker.cib.address import address
+from kvmha.stack.pacemaker.cib.match import RESOURCES
+from kvmha.stack.pacemaker.cib.spelling import same_attribute
 
 STOPPED = "STOPPED"
 HOLD = "kvmha-switch-hold-"  # ids of what keeps resources unmanaged, see ``agents.switch``

@@ -16,7 +16,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.secrets import is_secret, sets_secret
-from kvmha.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import document
 
 _KEY = secrets.token_bytes(32)
 # The parameters that the pillar takes from ``kvmha_secrets``; None while nothing is masked.
@@ -47,7 +47,7 @@ def of_cib(text: str) -> str:
     names = _NAMES.get()
     if names is None:
         return text
-    root, masked = cib.parse(text), set()
+    root, masked = document.parse(text), set()
     for pair in root.iterfind("configuration//instance_attributes/nvpair"):
         name, value = pair.get("name", ""), pair.get("value")
         if value and (is_secret(name) or name in names or sets_secret(value)):

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
-from kvmha.pacemaker.cib.document import KEPT, SECRET
-from kvmha.pacemaker.cib.ids import derived_id
-from kvmha.pacemaker.cib.spelling import name_key, same_attribute, same_option
-from kvmha.pacemaker.cib.types import Types
+from kvmha.stack.pacemaker.cib.document import KEPT, SECRET
+from kvmha.stack.pacemaker.cib.ids import derived_id
+from kvmha.stack.pacemaker.cib.spelling import name_key, same_attribute, same_option
+from kvmha.stack.pacemaker.cib.types import Types
 
 RESOURCES = frozenset({"primitive", "group", "clone", "master", "bundle", "template"})
 HOLDERS = frozenset({"group", "clone", "master", "bundle"})

@@ -17,14 +17,12 @@ from kvmha.core.errors import InvalidInput
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Action, Change
 from kvmha.core.secrets import without_values
-from kvmha.pacemaker.cib import ids as cib_ids
-from kvmha.pacemaker.cib import room, watchdog_wait
-from kvmha.pacemaker.cib import xml as cib_xml
-from kvmha.pacemaker.cib.address import address, shown_pair, summary
-from kvmha.pacemaker.cib.document import KEPT, SECRET, DesiredCib, parse
-from kvmha.pacemaker.cib.edits import has_id
-from kvmha.pacemaker.cib.ids import REFERENCES
-from kvmha.pacemaker.cib.match import (
+from kvmha.stack.pacemaker.cib import ids, room, watchdog_wait, xml
+from kvmha.stack.pacemaker.cib.address import address, shown_pair, summary
+from kvmha.stack.pacemaker.cib.document import KEPT, SECRET, DesiredCib, parse
+from kvmha.stack.pacemaker.cib.edits import has_id
+from kvmha.stack.pacemaker.cib.ids import REFERENCES
+from kvmha.stack.pacemaker.cib.match import (
     HOLDERS,
     RESOURCES,
     SETS,
@@ -35,9 +33,9 @@ from kvmha.pacemaker.cib.match import (
     same_pair,
     superseded,
 )
-from kvmha.pacemaker.cib.removal import OPTION_SECTIONS, Removal
-from kvmha.pacemaker.cib.spelling import Spelling, name_key, same_attribute
-from kvmha.pacemaker.options import CLUSTERS_OWN
+from kvmha.stack.pacemaker.cib.removal import OPTION_SECTIONS, Removal
+from kvmha.stack.pacemaker.cib.spelling import Spelling, name_key, same_attribute
+from kvmha.stack.pacemaker.options import CLUSTERS_OWN
 
 
 @dataclass(frozen=True)
@@ -104,7 +102,7 @@ class _Merger(Removal):
         empty = not any(len(section) for section in self.configuration)
         for section in self.tree:
             if self.configuration.find(section.tag) is None and (len(section) or empty):
-                cib_xml.insert(self.configuration, section.makeelement(section.tag))
+                xml.insert(self.configuration, section.makeelement(section.tag))
                 if not len(section):
                     self.created(f"cib:{section.tag}", "empty section")
         for section in sorted(self.tree, key=lambda section: section.tag not in OPTION_SECTIONS):
@@ -120,8 +118,8 @@ class _Merger(Removal):
         order = [section.tag for section in self.tree]
         if all(section.tag in order for section in self.configuration):
             for section in sorted(self.configuration, key=lambda section: order.index(section.tag)):
-                cib_xml.remove(section)
-                cib_xml.insert(self.configuration, section)
+                xml.remove(section)
+                xml.insert(self.configuration, section)
 
     # -- objects and their parts -----------------------------------------------------------------
 
@@ -196,8 +194,8 @@ class _Merger(Removal):
     def move(self, parent: Any, element: Any) -> None:
         """Put a resource into another group or clone, or out of one."""
         old, where = element.getparent(), address(parent)
-        cib_xml.remove(element)
-        cib_xml.insert(parent, element)
+        xml.remove(element)
+        xml.insert(parent, element)
         if not any(change.address == where for change in self.changes):
             names = [holder.get("id") or holder.tag for holder in (old, parent)]
             self.updated(f"{address(element)}@in", *names)
@@ -211,9 +209,9 @@ class _Merger(Removal):
         for resource in inner:
             new.remove(next(child for child in new if child.get("id") == resource.get("id")))
         self.check_free(new)
-        cib_xml.insert(parent, new)
+        xml.insert(parent, new)
         self.check_kept(new)
-        cib_ids.fill(new, self.ids)
+        ids.fill(new, self.ids)
         self.ids |= {element.get("id"): element for element in new.iter() if has_id(element)}
         self.claims |= {element: element for element in new.iter()}
         for element in self.creations(new):
@@ -286,9 +284,9 @@ class _Merger(Removal):
             old_ids = [reference.get("id") for reference in current.iterfind(tag)]
             if new_ids and new_ids != old_ids:
                 for reference in current.findall(tag):
-                    cib_xml.remove(reference)
+                    xml.remove(reference)
                 for identity in new_ids:
-                    cib_xml.insert(current, current.makeelement(tag, {"id": identity}))
+                    xml.insert(current, current.makeelement(tag, {"id": identity}))
                 old, new = ", ".join(old_ids) or None, ", ".join(new_ids)
                 self.updated(f"{address(current)}/{tag}", old, new)
             if new_ids:
@@ -335,8 +333,8 @@ class _Merger(Removal):
             target = sets[0]
         else:
             target = current.makeelement(desired.tag)
-            cib_xml.insert(current, target)
-            cib_ids.fill(target, self.ids)
+            xml.insert(current, target)
+            ids.fill(target, self.ids)
             self.ids[target.get("id")] = target
             self.claims[target] = desired
         for pair in missing:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.pacemaker.schema import Cib
+from kvmha.model.cib import Cib
 
 
 def with_ids(words: Cib, ids: Mapping[str | None, str]) -> Cib:

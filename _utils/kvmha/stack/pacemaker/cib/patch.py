@@ -19,7 +19,7 @@ from typing import Any
 from lxml import etree
 
 from kvmha.core import xml_text
-from kvmha.pacemaker.cib.document import parse
+from kvmha.stack.pacemaker.cib.document import parse
 
 _MANY = 20  # creations in one section
 

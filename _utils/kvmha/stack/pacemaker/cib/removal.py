@@ -6,13 +6,13 @@ import functools
 from collections.abc import Iterator
 from typing import Any
 
-from kvmha.pacemaker.cib import thresholds
-from kvmha.pacemaker.cib.about import dependents
-from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.document import LEASE_TIES, SBD_BRIDGE, DesiredCib
-from kvmha.pacemaker.cib.edits import Edits
-from kvmha.pacemaker.cib.ids import REFERENCES
-from kvmha.pacemaker.cib.match import (
+from kvmha.stack.pacemaker.cib import thresholds
+from kvmha.stack.pacemaker.cib.about import dependents
+from kvmha.stack.pacemaker.cib.address import address
+from kvmha.stack.pacemaker.cib.document import LEASE_TIES, SBD_BRIDGE, DesiredCib
+from kvmha.stack.pacemaker.cib.edits import Edits
+from kvmha.stack.pacemaker.cib.ids import REFERENCES
+from kvmha.stack.pacemaker.cib.match import (
     RESOURCES,
     SETS,
     is_conditional,
@@ -22,9 +22,9 @@ from kvmha.pacemaker.cib.match import (
     plain_sets,
     same_pair,
 )
-from kvmha.pacemaker.cib.spelling import name_key
-from kvmha.pacemaker.cib.unmanaged import Extra, extras, orphans
-from kvmha.pacemaker.options import CLUSTERS_OWN
+from kvmha.stack.pacemaker.cib.spelling import name_key
+from kvmha.stack.pacemaker.cib.unmanaged import Extra, extras, orphans
+from kvmha.stack.pacemaker.options import CLUSTERS_OWN
 
 OPTION_SECTIONS = ("crm_config", "rsc_defaults", "op_defaults")
 _NAMING = ("rsc", "with-rsc", "first", "then", "template", "id-ref", "reference")

@@ -10,9 +10,9 @@ from typing import Any
 from lxml.builder import E
 
 from kvmha.core.values import rounded_size
-from kvmha.pacemaker.cib import xml as cib_xml
-from kvmha.pacemaker.cib.document import ByMemory
-from kvmha.pacemaker.cib.match import is_plain
+from kvmha.stack.pacemaker.cib import xml
+from kvmha.stack.pacemaker.cib.document import ByMemory
+from kvmha.stack.pacemaker.cib.match import is_plain
 
 _ID = "kvmha-memory-"  # and the node's id: the pair in which a host records its capacity
 _RECORD = f"utilization/nvpair[starts-with(@id, '{_ID}')]"
@@ -90,10 +90,10 @@ def record(node: Any, mib: int) -> None:
     """Set the capacity of ``node``."""
     identity = f"{_ID}{node.get('id')}"
     for pair in node.findall(_MEMORY):
-        cib_xml.remove(pair)
+        xml.remove(pair)
     if not node.xpath(path := "utilization[@id][not(rule)]"):
-        cib_xml.insert(node, E.utilization(id=f"{identity}-set"))
-    cib_xml.insert(node.xpath(path)[0], E.nvpair(id=identity, name="memory", value=str(mib)))
+        xml.insert(node, E.utilization(id=f"{identity}-set"))
+    xml.insert(node.xpath(path)[0], E.nvpair(id=identity, name="memory", value=str(mib)))
 
 
 def keep_record(node: Any, saved: Any) -> None:

@@ -13,8 +13,8 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import canonical_name
-from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
-from kvmha.pacemaker.options import META_ATTRIBUTES, PROPERTIES
+from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
+from kvmha.stack.pacemaker.options import META_ATTRIBUTES, PROPERTIES
 
 _ROLES = {"master": "Promoted", "slave": "Unpromoted"}
 _OLD_ROLES = {"Promoted": "Master", "Unpromoted": "Slave"}

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from kvmha.core.typed_values import INFINITY
-from kvmha.pacemaker.cib import xml as cib_xml
-from kvmha.pacemaker.cib.address import address
-from kvmha.pacemaker.cib.edits import Edits
-from kvmha.pacemaker.cib.read import Reading
+from kvmha.stack.pacemaker.cib import xml
+from kvmha.stack.pacemaker.cib.address import address
+from kvmha.stack.pacemaker.cib.edits import Edits
+from kvmha.stack.pacemaker.cib.read import Reading
 
 THRESHOLD = 3
 _NAME = "migration-threshold"
@@ -41,7 +41,7 @@ def apply(edits: Edits, ours: set[Any]) -> None:
                 pair = resource.makeelement(
                     "nvpair", id=name + _SUFFIX, name=_NAME, value=str(THRESHOLD)
                 )
-                cib_xml.insert(home, pair)
+                xml.insert(home, pair)
                 edits.created(address(pair), str(THRESHOLD))
 
 

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.values import canonical, canonical_name
-from kvmha.pacemaker.cib import room
-from kvmha.pacemaker.cib.document import KEPT
-from kvmha.pacemaker.cib.marks import is_operators
-from kvmha.pacemaker.cib.match import HOLDERS, RESOURCES, SETS, WRAPPERS, is_conditional
-from kvmha.pacemaker.options import CLUSTERS_OWN, PROPERTIES
+from kvmha.stack.pacemaker.cib import room
+from kvmha.stack.pacemaker.cib.document import KEPT
+from kvmha.stack.pacemaker.cib.marks import is_operators
+from kvmha.stack.pacemaker.cib.match import HOLDERS, RESOURCES, SETS, WRAPPERS, is_conditional
+from kvmha.stack.pacemaker.options import CLUSTERS_OWN, PROPERTIES
 
 _SECTIONS = frozenset({
     *("crm_config", "rsc_defaults", "op_defaults", "nodes", "resources", "constraints", "tags"),

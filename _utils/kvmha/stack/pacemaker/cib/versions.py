@@ -11,10 +11,10 @@ from lxml import etree
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change
 from kvmha.core.secrets import HIDDEN
-from kvmha.pacemaker.cib import room
-from kvmha.pacemaker.cib.about import dependents
-from kvmha.pacemaker.cib.address import address, shown_pair, summary
-from kvmha.pacemaker.cib.marks import TARGETS
+from kvmha.stack.pacemaker.cib import room
+from kvmha.stack.pacemaker.cib.about import dependents
+from kvmha.stack.pacemaker.cib.address import address, shown_pair, summary
+from kvmha.stack.pacemaker.cib.marks import TARGETS
 
 # What Pacemaker writes by itself, and what belongs to the work of the day: never taken back.
 _CURRENT = {

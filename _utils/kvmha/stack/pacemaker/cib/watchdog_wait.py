@@ -8,7 +8,7 @@ is taken for dead too early still writes to the shared disks. Source: Pacemaker 
 from __future__ import annotations
 
 from kvmha.core.typed_values import duration_of
-from kvmha.pacemaker.cib.document import parse
+from kvmha.stack.pacemaker.cib.document import parse
 
 NAME = "stonith-watchdog-timeout"
 NAMES = (NAME, "fencing-watchdog-timeout")  # the second since Pacemaker 3.0.2

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.agents.scripts import script
+from kvmha.stack.agents.scripts import script
 
 AGENT = "ocf:kvmha:controld"
 STOCK = "ocf:pacemaker:controld"

@@ -5,7 +5,7 @@ See docs/adr/0066-no-failure-is-final.md.
 
 from __future__ import annotations
 
-from kvmha.agents.scripts import script
+from kvmha.stack.agents.scripts import script
 
 AGENT = "ocf:kvmha:Retry"
 

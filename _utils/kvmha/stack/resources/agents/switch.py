@@ -16,10 +16,10 @@ from lxml.builder import E
 from kvmha.core import xml_text
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
-from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import AVOID_SICK, UPLINK, DesiredCib, parse, view
-from kvmha.pacemaker.cib.marks import HOLD
-from kvmha.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pacemaker.cib.document import AVOID_SICK, UPLINK, DesiredCib, parse, view
+from kvmha.stack.pacemaker.cib.marks import HOLD
+from kvmha.stack.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
 
 OURS, STOCK = "kvmha", ("heartbeat", "pacemaker")
 PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch

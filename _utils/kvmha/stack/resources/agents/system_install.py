@@ -7,9 +7,10 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources.agents import (
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources.agents import (
     controld,
     filesystem,
     lvmlockd,
@@ -19,8 +20,7 @@ from kvmha.resources.agents import (
     uplink_watch,
     virtual_domain,
 )
-from kvmha.resources.storage_watch import watched
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.stack.resources.storage_watch import watched
 
 FOLDER = Path("/usr/lib/ocf/resource.d/kvmha")
 _SCRIPTS = {

@@ -9,14 +9,14 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import patch as cib_patch
-from kvmha.pacemaker.cib.document import DesiredCib
-from kvmha.pacemaker.cib.marks import HOLD
-from kvmha.pacemaker.system_cib import TOO_OLD
-from kvmha.resources.agents import switch
-from kvmha.resources.transition.system import BUSY_SECONDS, TRIES, plain, transition
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import patch as cib_patch
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pacemaker.cib.marks import HOLD
+from kvmha.stack.pacemaker.live_cib import TOO_OLD
+from kvmha.stack.resources.agents import switch
+from kvmha.stack.resources.transition.transition import BUSY_SECONDS, TRIES, plain, transition
 
 _HOLD_SECONDS, _HOLD_SECONDS_PER_VM = 180, 3
 _CHECK_SECONDS = 120.0

@@ -5,7 +5,7 @@ See docs/adr/0068-vms-follow-the-uplink.md.
 
 from __future__ import annotations
 
-from kvmha.agents.scripts import script
+from kvmha.stack.agents.scripts import script
 
 AGENT = "ocf:kvmha:UplinkWatch"
 

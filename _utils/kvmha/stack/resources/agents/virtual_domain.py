@@ -5,7 +5,7 @@ See docs/adr/0081-a-healthy-vm-costs-no-program.md for the actions that do witho
 
 from __future__ import annotations
 
-from kvmha.agents.scripts import script
+from kvmha.stack.agents.scripts import script
 
 AGENT = "ocf:kvmha:VirtualDomain"
 STOCK = "ocf:heartbeat:VirtualDomain"

@@ -14,16 +14,16 @@ from typing import Any
 
 from kvmha.core import typed_values
 from kvmha.core.values import boolean
-from kvmha.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
-from kvmha.pacemaker.schema import Cib, Constraint
-from kvmha.pacemaker.schema_parts import NvSet
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources import lvm, tiers
-from kvmha.resources.overlay import merge
-from kvmha.resources.shorthands import shorthand
-from kvmha.schema.fields import class_of, values_in
-from kvmha.schema.xml_fields import scalar_text
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cib import Cib, Constraint
+from kvmha.model.cib.parts import NvSet
+from kvmha.model.cib.resources import Resource
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.schema.fields import class_of, values_in
+from kvmha.model.schema.xml_fields import scalar_text
+from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
+from kvmha.stack.resources import lvm, tiers
+from kvmha.stack.resources.overlay import merge
+from kvmha.stack.resources.shorthands import shorthand
 
 
 @dataclass(frozen=True)

@@ -14,9 +14,9 @@ from itertools import pairwise
 from kvmha.core.errors import Problem
 from kvmha.core.graph import components
 from kvmha.core.typed_values import INFINITY
-from kvmha.pacemaker.schema import Constraint
-from kvmha.resources.rules.objects import Objects, is_always, is_on, score, value_of
-from kvmha.spec.rules import objects_rule
+from kvmha.model.cib import Constraint
+from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.rules.objects import Objects, is_always, is_on, score, value_of
 
 _KEYS = ("kind", "rsc", "with_rsc", "score", "rsc_role", "with_rsc_role", "node_attribute")
 _NEEDS = (

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.pacemaker.schema import Acl, CibNode
-from kvmha.resources.overlay import flatten
-from kvmha.resources.rules.objects import Objects
-from kvmha.spec.rules import objects_rule
+from kvmha.model.cib import Acl, CibNode
+from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.overlay import flatten
+from kvmha.stack.resources.rules.objects import Objects
 
 # Ids that are derived where none is said, beside those that begin with an owner's id.
 _DERIVED = ("cib-bootstrap-options", "rsc-options", "op-options", "fl-")

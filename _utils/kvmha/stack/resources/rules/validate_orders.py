@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 
 from kvmha.core.errors import Problem
 from kvmha.core.graph import components, shortest_circle
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_parts import ResourceSet
-from kvmha.resources.rules.objects import Objects, is_on, value_of
-from kvmha.spec.rules import objects_rule
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.parts import ResourceSet
+from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.rules.objects import Objects, is_on, value_of
 
 _SHOWN = 8
 # A resource, an action, and which end of it: a group begins before its members, and ends after.

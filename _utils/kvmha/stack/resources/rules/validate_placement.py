@@ -7,11 +7,11 @@ from itertools import combinations
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import size
-from kvmha.resources import pinning
-from kvmha.resources.schema_placement import Company
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.placement import Company
+from kvmha.model.rule_helpers import known
+from kvmha.model.rules import rule
+from kvmha.stack.resources import pinning
 
 _LISTS = ("placement.together[].vms[]", "placement.apart[].vms[]")
 

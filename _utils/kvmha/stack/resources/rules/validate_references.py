@@ -6,11 +6,11 @@ import difflib
 from collections.abc import Collection, Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.pacemaker.schema import Constraint
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.rules.objects import Objects
-from kvmha.resources.rules.validate_ids import stands
-from kvmha.spec.rules import objects_rule
+from kvmha.model.cib import Constraint
+from kvmha.model.cib.resources import Resource
+from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.rules.objects import Objects
+from kvmha.stack.resources.rules.validate_ids import stands
 
 _RESOURCES = (
     *("cib.resources[].id", "cib.resources[].members", "cib.tags[].id"),

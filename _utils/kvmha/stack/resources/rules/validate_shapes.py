@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.pacemaker.schema import Constraint, FencingLevel
-from kvmha.pacemaker.schema_resources import Resource
-from kvmha.resources.rules.objects import Objects, Placed
-from kvmha.spec.rules import objects_rule
+from kvmha.model.cib import Constraint, FencingLevel
+from kvmha.model.cib.resources import Resource
+from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.rules.objects import Objects, Placed
 
 _HELD = {
     "group": ("primitive",),

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.resources.rules.objects import Objects, Placed
-from kvmha.spec.rules import objects_rule
-from kvmha.storage.schema import SHARED
+from kvmha.model.rules import objects_rule
+from kvmha.model.storage import SHARED
+from kvmha.stack.resources.rules.objects import Objects, Placed
 
 _KINDS = ("/dev/", "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=", "-U", "-L")
 _NEEDS = (

@@ -6,10 +6,10 @@ import ipaddress
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.resources.schema_tiers import Tier, Vip, circle
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known, repeated, repeated_in
-from kvmha.spec.rules import rule
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known, repeated, repeated_in
+from kvmha.model.rules import rule
+from kvmha.model.tiers import Tier, Vip, circle
 
 _INTERFACE_NAME = 15
 

@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption
-from kvmha.host import uplinks
-from kvmha.pacemaker.cib.about import object_id
-from kvmha.pacemaker.format_crm_simulate import Action
-from kvmha.resources.retry import RETRY
-from kvmha.resources.storage_watch import WATCH
-from kvmha.resources.transition.services import Service
+from kvmha.stack.host import format_uplinks
+from kvmha.stack.pacemaker.cib.about import object_id
+from kvmha.stack.pacemaker.format_crm_simulate import Action
+from kvmha.stack.resources.retry import RETRY
+from kvmha.stack.resources.storage_watch import WATCH
+from kvmha.stack.resources.transition.services import Service
 
 # A recovery is of something that has failed already: nothing that works is interrupted.
 _KEEPS_RUNNING = ("start", "promote", "reload")
@@ -66,7 +66,7 @@ class Consequence:
 
 def _is_harmless(action: Action) -> bool:
     """Return True for the restart of a fencing resource or of the watch; a stop is not harmless."""
-    if action.resource == uplinks.WATCH:  # it stops when no VM has an uplink any more
+    if action.resource == format_uplinks.WATCH:  # it stops when no VM has an uplink any more
         return True
     return (action.fencer or action.resource in (WATCH, RETRY)) and bool(action.target)
 

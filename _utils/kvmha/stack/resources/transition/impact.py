@@ -9,14 +9,13 @@ from dataclasses import replace
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.cib import about as cib_about
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import masking
-from kvmha.pacemaker.system_verify import check_faults
-from kvmha.resources.transition import consequences
-from kvmha.resources.transition import system_simulation as simulation
-from kvmha.resources.transition.consequences import Consequence
-from kvmha.resources.transition.proposal import Proposal
+from kvmha.stack.pacemaker.cib import about as cib_about
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import masking
+from kvmha.stack.pacemaker.verify import check_faults
+from kvmha.stack.resources.transition import consequences, simulation
+from kvmha.stack.resources.transition.consequences import Consequence
+from kvmha.stack.resources.transition.proposal import Proposal
 
 
 def with_impact(

@@ -8,17 +8,17 @@ from collections.abc import Collection
 from dataclasses import replace
 from typing import Any
 
-from kvmha.agents.state import CANCEL, PROGRESS
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.cib.history import Activity
-from kvmha.resources.transition import steering
-from kvmha.resources.transition.proposal import Proposal
-from kvmha.resources.transition.system_simulation import preview, simulate
+from kvmha.stack.agents.state import CANCEL, PROGRESS
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.pacemaker.cib.history import Activity
+from kvmha.stack.resources.transition import steering
+from kvmha.stack.resources.transition.proposal import Proposal
+from kvmha.stack.resources.transition.simulation import preview, simulate
 
 _STEP = 5  # percent
 

@@ -9,10 +9,10 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Plan
-from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.cib.history import FailedMigration
-from kvmha.resources.transition import consequences
-from kvmha.resources.transition.proposal import Places, Proposal
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.pacemaker.cib.history import FailedMigration
+from kvmha.stack.resources.transition import consequences
+from kvmha.stack.resources.transition.proposal import Places, Proposal
 
 _FEW = 3  # more services in one place share a line
 

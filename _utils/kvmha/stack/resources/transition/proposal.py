@@ -9,10 +9,10 @@ from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import StalePlan
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption, Placement, Plan
-from kvmha.pacemaker.format_crm_simulate import Action
-from kvmha.resources.transition import consequences
-from kvmha.resources.transition.consequences import Consequence
-from kvmha.resources.transition.services import Service
+from kvmha.stack.pacemaker.format_crm_simulate import Action
+from kvmha.stack.resources.transition import consequences
+from kvmha.stack.resources.transition.consequences import Consequence
+from kvmha.stack.resources.transition.services import Service
 
 Places = Mapping[str, tuple[str, ...]]  # the nodes of each resource
 
@@ -33,7 +33,7 @@ class Proposal:
     services: Mapping[str, Service] = field(default_factory=dict)
     subjects: tuple[str, ...] = ()
     retries: tuple[str, ...] = ()
-    only: tuple[str, ...] = ()  # see ``system_simulation.preview``
+    only: tuple[str, ...] = ()  # see ``simulation.preview``
 
     @property
     def actions(self) -> list[Action]:

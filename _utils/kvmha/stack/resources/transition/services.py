@@ -8,7 +8,7 @@ from typing import Any
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import boolean, milliseconds, whole_seconds
-from kvmha.pacemaker.cib.read import amount
+from kvmha.stack.pacemaker.cib.read import amount
 
 _MACHINE, _ADDRESSES = "VirtualDomain", ("IPaddr", "IPaddr2", "IPv6addr")
 

@@ -9,13 +9,13 @@ from typing import Any
 from kvmha.core import files, limits, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.cib.marks import TARGETS
-from kvmha.resources.domains import AGENTS
-from kvmha.resources.transition import consequences, services, steering
-from kvmha.resources.transition.proposal import Proposal
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.pacemaker.cib.marks import TARGETS
+from kvmha.stack.resources.domains import AGENTS
+from kvmha.stack.resources.transition import consequences, services, steering
+from kvmha.stack.resources.transition.proposal import Proposal
 
 # Prints the same actions as --simulate, which carries them out in memory beside: that takes longer,
 # and aborts where a node is just joining.

@@ -13,8 +13,8 @@ from lxml.builder import E
 
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import utc
-from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.cib.marks import TARGETS
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.pacemaker.cib.marks import TARGETS
 
 _STOP, _STAY = "kvmha-stop-", "kvmha-stay-"
 _TARGET, _START = TARGETS

@@ -16,12 +16,13 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.pacemaker import system_cib, transitions
-from kvmha.pacemaker.cib import history
-from kvmha.pacemaker.cib.document import parse
-from kvmha.resources.transition import outcome, steering
-from kvmha.resources.transition.proposal import (
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.pacemaker import live_cib, transitions
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.resources.transition import outcome, steering
+from kvmha.stack.resources.transition.migrations import ahead_of, describe, progress
+from kvmha.stack.resources.transition.proposal import (
     HARMLESS,
     Approval,
     Edit,
@@ -29,8 +30,7 @@ from kvmha.resources.transition.proposal import (
     Proposal,
     no_worse_than,
 )
-from kvmha.resources.transition.system_migrations import ahead_of, describe, progress
-from kvmha.resources.transition.system_simulation import propose, simulate
+from kvmha.stack.resources.transition.simulation import propose, simulate
 
 # Each lost try means that another's change went in, so somebody always gets on, and a pause
 # would only leave the field to the others. Many nodes at once lose to each other as often as
@@ -174,7 +174,7 @@ class _Run:
         with suppress(KvmhaError):  # a CIB with faults, which the edit may correct
             scheduled = transitions.scheduled(simulate(self.runner, self.text))
         lines = [it.text(vm_name_of(name)) for name, it in scheduled.items() if not it.is_stop]
-        by_now = history.under_way(parse(system_cib.require_cib(self.runner)), time.time())
+        by_now = history.under_way(parse(live_cib.require_cib(self.runner)), time.time())
         return self._begun(_is_start) or lines or [it.text() for it in by_now if _is_start(it)]
 
     def _send(self, proposal: Proposal) -> bool:
@@ -193,9 +193,9 @@ class _Run:
         if not self._patch(root):
             return False
         self.resources |= proposal.resources
-        system_cib.unpin(self.runner, self.last, proposal.resources)
+        live_cib.unpin(self.runner, self.last, proposal.resources)
         for resource in proposal.retries:
-            system_cib.clear_failures(self.runner, resource)
+            live_cib.clear_failures(self.runner, resource)
         for resource in waiting:
             self._amend(partial(steering.let_start, resource=resource))
         return True
@@ -234,7 +234,7 @@ class _Run:
         if failed := {item.resource for item in self.failures}:
             free = propose(self.runner, self.text, partial(history.unpin, resources=failed))
             if not free.actions and failed.isdisjoint(it.action.resource for it in free.expected):
-                system_cib.unpin(self.runner, self.last, failed)
+                live_cib.unpin(self.runner, self.last, failed)
 
     def _end_steering(self) -> None:
         """Delete the targets; that of a VM on its way stays, and expires."""
@@ -260,10 +260,10 @@ class _Run:
 
     def _patch(self, root: Any) -> bool:
         is_same = not _differ(self.last, root, "configuration")
-        return is_same or system_cib.send(self.runner, self.text, text_of(root))
+        return is_same or live_cib.send(self.runner, self.text, text_of(root))
 
     def _look(self) -> None:
-        self.text = system_cib.require_cib(self.runner)
+        self.text = live_cib.require_cib(self.runner)
         self.last = parse(self.text)
 
     def _begun(self, counts: Callable[[history.Activity], object]) -> list[str]:

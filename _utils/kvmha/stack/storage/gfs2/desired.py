@@ -6,11 +6,11 @@ from dataclasses import dataclass, replace
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import MIB
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import desired as storage_desired
-from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
-from kvmha.storage.gfs2.format import Volume
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.storage import desired as storage_desired
+from kvmha.stack.storage.desired import DesiredFilesystem, ObservedDisk
+from kvmha.stack.storage.gfs2.format import Volume
 
 PROTOCOL = "lock_dlm"
 _JOURNAL_SMALLEST, _JOURNAL_LARGEST = 8 * MIB, 128 * MIB

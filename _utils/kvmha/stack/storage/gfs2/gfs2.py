@@ -8,15 +8,14 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system as storage
-from kvmha.storage.gfs2 import desired
-from kvmha.storage.gfs2 import format as gfs2_format
-from kvmha.storage.gfs2.format import Volume
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.host import host
+from kvmha.stack.storage import storage
+from kvmha.stack.storage.gfs2 import desired
+from kvmha.stack.storage.gfs2 import format as gfs2_format
+from kvmha.stack.storage.gfs2.format import Volume
 
 _INSTALL = "install gfs2-utils"
 

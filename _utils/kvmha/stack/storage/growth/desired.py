@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.values import MIB, rounded_size
-from kvmha.storage.growth.format import Geometry
+from kvmha.stack.storage.growth.format import Geometry
 
 FILESYSTEM, PHYSICAL_VOLUME = "filesystem", "pv"
 # More than any of them leaves unused: GFS2's smallest resource group is 32 MiB, plus alignment.

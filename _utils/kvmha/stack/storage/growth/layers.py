@@ -12,20 +12,18 @@ from functools import partial
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_rescan as rescan
-from kvmha.disks.sources import key
-from kvmha.host import format_fstab as fstab
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import lookup
-from kvmha.storage.desired import RESERVED
-from kvmha.storage.gfs2 import format as gfs2_format
-from kvmha.storage.growth import format as growth_format
-from kvmha.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Layer
-from kvmha.storage.growth.format import Geometry
-from kvmha.storage.lvm.schema import VolumeGroup
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage.lvm import VolumeGroup
+from kvmha.model.volumes import lookup
+from kvmha.stack.disks import disk_io, identity, rescan
+from kvmha.stack.disks.disk_sources import key
+from kvmha.stack.host import format_fstab as fstab
+from kvmha.stack.storage.desired import RESERVED
+from kvmha.stack.storage.gfs2 import format as gfs2_format
+from kvmha.stack.storage.growth import format as growth_format
+from kvmha.stack.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Layer
+from kvmha.stack.storage.growth.format import Geometry
 
 
 def observe(runner: Runner, spec: ClusterSpec, *, foreseen: bool = False) -> list[Layer]:

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import HIDDEN, fingerprint
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import format as iscsi_format
-from kvmha.storage.iscsi.schema import IscsiTarget, portal
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.iscsi import IscsiTarget, portal
+from kvmha.stack.storage.iscsi import format as iscsi_format
 
 _AUTH = "node.session.auth"
 _SECRETS = (f"{_AUTH}.password", f"{_AUTH}.password_in")

@@ -17,11 +17,10 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_openers as openers
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi import desired as iscsi
-from kvmha.storage.iscsi.desired import Observed, Path
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.disks import blockdev, openers
+from kvmha.stack.storage.iscsi import desired
+from kvmha.stack.storage.iscsi.desired import Observed, Path
 
 INITIATOR = "etc/iscsi/initiatorname.iscsi"
 # Where distributions have open-iscsi keep its records: dbroot of its build.
@@ -75,13 +74,13 @@ def sessions(root: File = File("/")) -> dict[Path, list[str]]:
 def pending(spec: ClusterSpec, root: File = File("/")) -> list[str]:
     """Return the paths of the pillar that this node is not logged in to."""
     logged_in = sessions(root) if spec.storage.iscsi.targets else {}
-    paths = (path for target in spec.storage.iscsi.targets for path in iscsi.paths_of(target))
+    paths = (path for target in spec.storage.iscsi.targets for path in desired.paths_of(target))
     return [str(path) for path in paths if path not in logged_in]
 
 
 def plan(spec: ClusterSpec, node: str, secrets: Mapping[str, str]) -> Plan:
     """Return what makes this node, called ``node``, logged in to the pillar's targets."""
-    return iscsi.plan(spec, node, secrets, observe())
+    return desired.plan(spec, node, secrets, observe())
 
 
 def apply(
@@ -93,14 +92,14 @@ def apply(
     """
     addresses = {change.address for change in todo.changes}
     if "iscsi:initiator" in addresses:
-        text = f"InitiatorName={iscsi.initiator(spec, node)}\n"
+        text = f"InitiatorName={desired.initiator(spec, node)}\n"
         files.write(f"/{INITIATOR}", text, mode=0o600)
         runner.run(["systemctl", "try-restart", "iscsid.service"], timeout=120)
-    paths = [path for target in spec.storage.iscsi.targets for path in iscsi.paths_of(target)]
+    paths = [path for target in spec.storage.iscsi.targets for path in desired.paths_of(target)]
     for path in paths:
         if str(path) in addresses:
             _iscsiadm(runner, path, "--op", "new")
-    for name, text in iscsi.edited(spec, secrets, _records(File("/"))):
+    for name, text in desired.edited(spec, secrets, _records(File("/"))):
         files.write(name, text, mode=0o600)
     logins = [path for path in paths if f"{path}:session" in addresses]
     _run_for_all(logins, lambda path: _iscsiadm(runner, path, "--login"))
@@ -112,11 +111,11 @@ def plan_out(iqn: str, portals: Sequence[str]) -> Plan:
     """Return what makes this node forget ``iqn``; raise Refused where its disks are in use."""
     observed, by_path = observe(), sessions()
     leaving = [path for path in by_path if path.iqn == iqn]
-    if chosen := iscsi.portals_of(portals):
+    if chosen := desired.portals_of(portals):
         leaving = [path for path in leaving if (path.address, path.port) in chosen]
     names = [disk for path in leaving for disk in by_path[path]]
     users = {path: [u for disk in by_path[path] for u in _users(disk, names)] for path in leaving}
-    return iscsi.plan_out(iqn, portals, observed, users)
+    return desired.plan_out(iqn, portals, observed, users)
 
 
 def apply_out(runner: Runner, todo: Plan) -> None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from kvmha.core import consent
 from kvmha.core.plan import Plan
 from kvmha.core.values import MIB
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import desired as storage_desired
-from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.storage import desired as storage_desired
+from kvmha.stack.storage.desired import DesiredFilesystem, ObservedDisk
 
 KINDS = ("xfs", "ext4")
 # xfs_format.h, struct xfs_dsb: sb_inprogress.

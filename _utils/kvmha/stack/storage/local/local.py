@@ -6,15 +6,14 @@ from dataclasses import replace
 
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.disks.samples import PAGE
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import desired as storage_desired
-from kvmha.storage import system as storage
-from kvmha.storage.local import desired as local_desired
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.disks.samples import PAGE
+from kvmha.stack.host import host
+from kvmha.stack.storage import desired as storage_desired
+from kvmha.stack.storage import storage
+from kvmha.stack.storage.local import desired as local_desired
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:

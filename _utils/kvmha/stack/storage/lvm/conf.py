@@ -9,11 +9,10 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.plan import Plan
-from kvmha.spec import devices
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.lvm import desired_conf
-from kvmha.storage.lvm import format_conf as lvm_conf
-from kvmha.storage.lvm.desired_conf import CONFIG, FILTER, LOCAL_CONFIG, ObservedHost
+from kvmha.model import devices
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.storage.lvm import desired_conf, format_conf
+from kvmha.stack.storage.lvm.desired_conf import CONFIG, FILTER, LOCAL_CONFIG, ObservedHost
 
 _ROOT = Path("/")
 _DEVICES_FILE = "/etc/lvm/devices/system.devices"
@@ -33,7 +32,7 @@ def apply_config(spec: ClusterSpec, expect: str | None = None, root: Path = _ROO
     plan = desired_conf.plan_config(spec, text, host)
     plan.refuse_stale(expect)
     if plan:
-        files.write(config, lvm_conf.edit(text or "", desired_conf.settings(spec, text, host)))
+        files.write(config, format_conf.edit(text or "", desired_conf.settings(spec, text, host)))
     return plan
 
 
@@ -47,7 +46,7 @@ def _observe(spec: ClusterSpec, root: Path) -> ObservedHost:
         links[resolved(name)].append(name)
     in_use = _physical_volumes(root)
     named = [name for name in devices.paths(spec) if files.below(root, name).exists()]
-    local = lvm_conf.parse(files.read(files.below(root, LOCAL_CONFIG)) or "")
+    local = format_conf.parse(files.read(files.below(root, LOCAL_CONFIG)) or "")
     return ObservedHost(
         in_use=in_use,
         aliases={

@@ -10,11 +10,11 @@ from kvmha.core.consent import Signature, Stamp
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import path
-from kvmha.storage.lvm.desired_conf import CONFIG
-from kvmha.storage.lvm.format_report import NEW, Group, Volume
-from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD, LogicalVolume, VolumeGroup
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.lvm import CLVMD, LVMLOCKD, LogicalVolume, VolumeGroup
+from kvmha.model.volumes import path
+from kvmha.stack.storage.lvm.desired_conf import CONFIG
+from kvmha.stack.storage.lvm.format_report import NEW, Group, Volume
 
 LOCKS = {LVMLOCKD: "dlm", CLVMD: "clvmd"}
 

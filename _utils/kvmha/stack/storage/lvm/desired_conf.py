@@ -8,11 +8,10 @@ from dataclasses import dataclass, field
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan, differences
 from kvmha.core.secrets import fingerprint
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import volume_group_devices
-from kvmha.storage.lvm import format_conf as lvm_conf
-from kvmha.storage.lvm import format_filter as lvm_filter
-from kvmha.storage.lvm.schema import CLVMD, LVMLOCKD
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import volume_group_devices
+from kvmha.model.storage.lvm import CLVMD, LVMLOCKD
+from kvmha.stack.storage.lvm import format_conf, format_filter
 
 CONFIG = "/etc/lvm/lvm.conf"
 LOCAL_CONFIG = "/etc/lvm/lvmlocal.conf"
@@ -44,7 +43,7 @@ class ObservedHost:
 
     def is_scanned(self, device: str, patterns: list[str]) -> bool:
         """Return True if the filter ``patterns`` lets LVM see ``device``."""
-        return lvm_filter.accepts(patterns, self.aliases.get(device, (device,)))
+        return format_filter.accepts(patterns, self.aliases.get(device, (device,)))
 
 
 def plan_config(spec: ClusterSpec, text: str | None, host: ObservedHost) -> Plan:
@@ -52,9 +51,11 @@ def plan_config(spec: ClusterSpec, text: str | None, host: ObservedHost) -> Plan
 
     Raises Refused for a ``storage.lvm.filter`` that would harm this host.
     """
-    present, desired = lvm_conf.parse(text or ""), settings(spec, text, host)
+    present, desired = format_conf.parse(text or ""), settings(spec, text, host)
     changes = differences("lvm.conf:", present, desired, same=_same_setting)
-    notes = _notes(spec, lvm_filter.parse(desired[FILTER] or ""), host) if FILTER in desired else ()
+    notes = (
+        _notes(spec, format_filter.parse(desired[FILTER] or ""), host) if FILTER in desired else ()
+    )
     return Plan(changes, fingerprint(text), tuple(notes))
 
 
@@ -63,18 +64,20 @@ def settings(spec: ClusterSpec, text: str | None, host: ObservedHost) -> dict[st
     desired = dict(_LOCKING[spec.storage.lvm.backend]) if spec.storage.volume_groups else {}
     if text is None and not desired and "packages" in spec.as_found:
         return {}  # the host has no LVM, and no deployment installs it
-    present = lvm_conf.parse(text or "")
+    present = format_conf.parse(text or "")
     if spec.storage.volume_groups and present.get(_RETRY, "1") != "1":
         desired[_RETRY] = "1"
     is_ignored = host.has_devices_file and present.get("devices/use_devicesfile") != "0"
     _refuse_harmful(spec, host, is_ignored=is_ignored)
     current = present.get(FILTER, "")
-    earlier = [pattern for pattern in lvm_filter.parse(current) if lvm_filter.is_ours(pattern)]
+    earlier = [
+        pattern for pattern in format_filter.parse(current) if format_filter.is_ours(pattern)
+    ]
     ours = [] if is_ignored else _guest_patterns(spec, earlier, host)
     if spec.storage.lvm.filter:
-        desired[FILTER] = lvm_filter.render(dict.fromkeys([*ours, *spec.storage.lvm.filter]))
+        desired[FILTER] = format_filter.render(dict.fromkeys([*ours, *spec.storage.lvm.filter]))
     elif ours != earlier:
-        desired[FILTER] = lvm_filter.with_ours(current, ours)
+        desired[FILTER] = format_filter.with_ours(current, ours)
     elif not is_ignored:
         desired[FILTER] = current or None
     return desired
@@ -97,17 +100,17 @@ def _guest_patterns(spec: ClusterSpec, earlier: list[str], host: ObservedHost) -
     needed = _needed(spec, host)
     rejecting = [
         pattern
-        for pattern in dict.fromkeys([*earlier, *map(lvm_filter.hiding, _luns(spec))])
-        if pattern != lvm_filter.MATCH_LINKS
+        for pattern in dict.fromkeys([*earlier, *map(format_filter.hiding, _luns(spec))])
+        if pattern != format_filter.MATCH_LINKS
         and all(host.is_scanned(device, [pattern]) for device in needed)
     ]
-    return [*rejecting, lvm_filter.MATCH_LINKS] if rejecting else []
+    return [*rejecting, format_filter.MATCH_LINKS] if rejecting else []
 
 
 def _refuse_harmful(spec: ClusterSpec, host: ObservedHost, *, is_ignored: bool) -> None:
     patterns = list(spec.storage.lvm.filter)
     for pattern in patterns:
-        if lvm_filter.regex(pattern) is None:
+        if format_filter.regex(pattern) is None:
             raise Refused(
                 f"refused: storage.lvm.filter: {pattern} is not a valid pattern, and would make "
                 "every LVM command fail",
@@ -135,7 +138,7 @@ def _notes(spec: ClusterSpec, patterns: list[str], host: ObservedHost) -> Iterat
             "patterns to storage.lvm.filter)"
         )
     for lun in _luns(spec):
-        own = [lvm_filter.hiding(lun)]
+        own = [format_filter.hiding(lun)]
         groups = {vg for device, vg in host.in_use.items() if not host.is_scanned(device, own)}
         if names := " ".join(sorted(groups)):
             yield (

@@ -14,22 +14,21 @@ from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Result, Runner
 from kvmha.core.values import MIB
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.disks import system_owners as disk_owners
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources import system as resources_system
-from kvmha.resources import system_removal as removal
-from kvmha.resources.desired import without
-from kvmha.resources.lvm import identity, resources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.storage_part import HasStorage
-from kvmha.spec.volumes import path, volumes
-from kvmha.storage.growth.system_layers import physical_volumes
-from kvmha.storage.lvm import desired as lvm_desired
-from kvmha.storage.lvm import format_report as lvm_report
-from kvmha.storage.lvm.format_report import Report
-from kvmha.storage.lvm.schema import LVMLOCKD, LogicalVolume, VolumeGroup
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.lvm import LVMLOCKD, LogicalVolume, VolumeGroup
+from kvmha.model.storage_part import HasStorage
+from kvmha.model.volumes import path, volumes
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.disks import owners as disk_owners
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import system_removal as removal
+from kvmha.stack.resources.desired import without
+from kvmha.stack.resources.lvm import identity, resources
+from kvmha.stack.storage.growth.layers import physical_volumes
+from kvmha.stack.storage.lvm import desired as lvm_desired
+from kvmha.stack.storage.lvm import format_report
+from kvmha.stack.storage.lvm.format_report import Report
 
 UNREAD = Report()
 _LONG = 600.0  # seconds: a command waits for DLM to recover from a node's death
@@ -152,7 +151,7 @@ def refuse_written(runner: Runner, device: str, name: str) -> None:
     content = blockdev.written_since(runner, device)
     if content:
         hint = (
-            f"to keep the data, run lvchange --deltag {lvm_report.NEW} {name}; otherwise remove "
+            f"to keep the data, run lvchange --deltag {format_report.NEW} {name}; otherwise remove "
             "the volume"
         )
         raise Refused(
@@ -217,13 +216,13 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
 
 def read(runner: Runner) -> Report:
     """Return all groups and volumes that this node sees, by one query without locks."""
-    return lvm_report.parse(runner.run(lvm_report.COMMAND, hint="install lvm2").stdout)
+    return format_report.parse(runner.run(format_report.COMMAND, hint="install lvm2").stdout)
 
 
 def foresee(runner: Runner) -> Report:
     """Return what ``read`` does, or UNREAD where lvm2 is yet to be installed: for plans alone."""
-    done = runner.attempt(lvm_report.COMMAND, ok=(0,))
-    return lvm_report.parse(done.stdout) if done else UNREAD
+    done = runner.attempt(format_report.COMMAND, ok=(0,))
+    return format_report.parse(done.stdout) if done else UNREAD
 
 
 def start_locks(runner: Runner, spec: HasStorage, name: str) -> None:
@@ -284,7 +283,7 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
 def held(runner: Runner) -> dict[str, str]:
     """Return uuid of a volume -> ``ex`` or ``sh``: the locks that this node holds."""
     done = runner.run(["lvmlockctl", "--info"], ok=None)
-    return lvm_report.locks(done.stdout) if done.returncode == 0 else {}
+    return format_report.locks(done.stdout) if done.returncode == 0 else {}
 
 
 def _volume_status(
@@ -307,7 +306,7 @@ def _volume_status(
 
 def _group_of(
     runner: Runner, report: Report, desired: LogicalVolume, *, foreseen: bool
-) -> lvm_report.Group | None:
+) -> format_report.Group | None:
     """Return the group of a volume; its disks are measured only if it lacks room."""
     group = report.group(desired.group.name)
     if group is None or not foreseen:

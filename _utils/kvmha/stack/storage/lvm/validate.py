@@ -7,11 +7,11 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import nearest
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated, repeated_in
-from kvmha.spec.rules import rule
-from kvmha.spec.volumes import lookup, path, volumes
-from kvmha.storage.lvm.schema import CLVMD, EXCLUSIVE, LogicalVolume
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import repeated, repeated_in
+from kvmha.model.rules import rule
+from kvmha.model.storage.lvm import CLVMD, EXCLUSIVE, LogicalVolume
+from kvmha.model.volumes import lookup, path, volumes
 
 _RESERVED = re.compile(
     r"(snapshot|pvmove)|.*_(cdata|cmeta|corig|cpool|cvol|wcorig|mimage|mlog|rimage|rmeta|imeta|"

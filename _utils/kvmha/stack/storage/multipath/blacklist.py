@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from kvmha.storage.multipath.format import Conf
+from kvmha.stack.storage.multipath.format import Conf
 
 _CLASSES = {
     "[:alnum:]": "a-zA-Z0-9",

@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.multipath import blacklist
-from kvmha.storage.multipath.blacklist import DiskPath
-from kvmha.storage.multipath.format import Conf, DesiredConf, Scalar, edit
-from kvmha.storage.multipath.warnings import wwid_of
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.storage.multipath import blacklist
+from kvmha.stack.storage.multipath.blacklist import DiskPath
+from kvmha.stack.storage.multipath.format import Conf, DesiredConf, Scalar, edit
+from kvmha.stack.storage.multipath.warnings import wwid_of
 
 FILE = "/etc/multipath.conf"
 

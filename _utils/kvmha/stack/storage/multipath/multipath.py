@@ -10,17 +10,15 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import fingerprint
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.disks import system_openers as openers
-from kvmha.host import system_services as services
-from kvmha.host.system_services import Unit
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.multipath import format as multipath_format
-from kvmha.storage.multipath.blacklist import DiskPath
-from kvmha.storage.multipath.desired import FILE, desired_conf, unhidden
-from kvmha.storage.multipath.renames import new_name
-from kvmha.storage.system_health import wwids
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.disks import blockdev, identity, openers
+from kvmha.stack.host import services
+from kvmha.stack.host.services import Unit
+from kvmha.stack.storage.health import wwids
+from kvmha.stack.storage.multipath import format as multipath_format
+from kvmha.stack.storage.multipath.blacklist import DiskPath
+from kvmha.stack.storage.multipath.desired import FILE, desired_conf, unhidden
+from kvmha.stack.storage.multipath.renames import new_name
 
 CONF = Path(FILE)
 MAPPER = Path("/dev/mapper")

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from kvmha.core.values import whole_seconds
-from kvmha.spec import devices, timeouts
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.multipath.desired import desired_conf
-from kvmha.storage.multipath.warnings import (
+from kvmha.model import devices, timeouts
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.storage.multipath.desired import desired_conf
+from kvmha.stack.storage.multipath.warnings import (
     FAILS,
     POLLING,
     RETRY,

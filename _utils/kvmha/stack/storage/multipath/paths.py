@@ -8,12 +8,18 @@ from typing import Any
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
-from kvmha.disks import system_identity as identity
-from kvmha.spec import devices
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.multipath.format import Conf
-from kvmha.storage.multipath.paths import DiskMap, SinglePath, data_disks, data_notes, sbd_notes
-from kvmha.storage.multipath.warnings import aliased_sbd_disks
+from kvmha.model import devices
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.disks import identity
+from kvmha.stack.storage.multipath.format import Conf
+from kvmha.stack.storage.multipath.path_faults import (
+    DiskMap,
+    SinglePath,
+    data_disks,
+    data_notes,
+    sbd_notes,
+)
+from kvmha.stack.storage.multipath.warnings import aliased_sbd_disks
 
 _ROOT = Path("/")
 _BLOCK = "sys/dev/block"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvmha.storage.multipath.format import Conf
+from kvmha.stack.storage.multipath.format import Conf
 
 _FRIENDLY = "user_friendly_names"
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping
 
 from kvmha.core.errors import Problem
 from kvmha.core.values import whole_seconds
-from kvmha.spec import timeouts
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model import timeouts
+from kvmha.model.cluster import ClusterSpec
 
 RETRY, POLLING = "no_path_retry", "max_polling_interval"
 _WATCHDOG = "fencing.sbd.watchdog_timeout"

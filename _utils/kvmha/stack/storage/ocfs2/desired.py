@@ -10,12 +10,12 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import MIB
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import desired as storage_desired
-from kvmha.storage.desired import DesiredFilesystem, ObservedDisk
-from kvmha.storage.ocfs2.format import Volume
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.storage import desired as storage_desired
+from kvmha.stack.storage.desired import DesiredFilesystem, ObservedDisk
+from kvmha.stack.storage.ocfs2.format import Volume
 
 PCMK = "pcmk"
 MODULES = ("ocfs2_stack_user", "ocfs2")

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.spec.storage_part import HasStorage, StoragePart
-from kvmha.storage.ocfs2 import format_o2cb
+from kvmha.model.storage_part import HasStorage, StoragePart
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.storage.ocfs2 import format_o2cb
 
 STACK = "o2cb"
 SERVICE = "o2cb"

@@ -6,11 +6,11 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import format_fstab as fstab
-from kvmha.host import system as host
-from kvmha.spec.storage_part import HasStorage, StoragePart
-from kvmha.storage import system as storage
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage_part import HasStorage, StoragePart
+from kvmha.stack.host import format_fstab as fstab
+from kvmha.stack.host import host
+from kvmha.stack.storage import storage
 
 FSTAB = "/etc/fstab"
 _HINT = "check that the cluster is online (o2cb.online) and the disk is formatted; see dmesg"

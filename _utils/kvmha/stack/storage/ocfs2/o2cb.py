@@ -9,12 +9,10 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import format_sysconfig as sysconfig
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.host import system_services as services
-from kvmha.spec.storage_part import HasStorage
-from kvmha.storage.ocfs2 import desired_o2cb, format_o2cb
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.host import format_sysconfig as sysconfig
+from kvmha.stack.host import host, kernel, services
+from kvmha.stack.storage.ocfs2 import desired_o2cb, format_o2cb
 
 _ROOT = Path("/")
 _CLUSTERS = "sys/kernel/config/cluster"

@@ -11,15 +11,14 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.host import system as host
-from kvmha.host import system_kernel as kernel
-from kvmha.spec.storage_part import HasStorage
-from kvmha.storage import system as storage
-from kvmha.storage.ocfs2 import desired
-from kvmha.storage.ocfs2 import format as ocfs2_format
-from kvmha.storage.ocfs2.format import Volume
-from kvmha.storage.schema import Filesystem
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.disks import blockdev
+from kvmha.stack.host import host, kernel
+from kvmha.stack.storage import storage
+from kvmha.stack.storage.ocfs2 import desired
+from kvmha.stack.storage.ocfs2 import format as ocfs2_format
+from kvmha.stack.storage.ocfs2.format import Volume
 
 _ROOT = Path("/")
 
@@ -40,7 +39,7 @@ def apply_format(
     """Make filesystem ``name``. To be run on one node, for the whole cluster.
 
     ``prepare`` readies the kernel, by default with ``ready_kernel`` under Pacemaker; on the
-    classic stack that is ``system_o2cb``'s. While mkfs runs the disk carries a note of ours
+    classic stack that is ``o2cb``'s. While mkfs runs the disk carries a note of ours
     in its last MiB, outside the volume: whoever plans next knows that what is there is the rest
     of this run. Raises KvmhaError when the volume that is read back
     is not the wanted one; StalePlan when the plan is not the expected one.

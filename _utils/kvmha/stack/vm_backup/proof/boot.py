@@ -15,26 +15,26 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.wait import eventually
-from kvmha.vm_backup.proof.domain import isolate
-from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vm_backup.store.system_source import Backup
-from kvmha.vm_backup.transfer.system_load import Layer
-from kvmha.vm_backup.transfer.system_nbd import Options, served
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import QEMU_LOGS, domain_uuid
-from kvmha.vms.firmware.desired_xml import TPMS, store_name
-from kvmha.vms.libvirt import system_selinux as selinux
-from kvmha.vms.libvirt.system_client import PROOF
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_processes import guest_processes
-from kvmha.vms.tasks.system import STALL_SECONDS, Task
-from kvmha.vms.tasks.system_child import Advance
+from kvmha.model.vms import Vm
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vm_backup.proof.desired import isolate
+from kvmha.stack.vm_backup.store.source import Backup
+from kvmha.stack.vm_backup.transfer.load import Layer
+from kvmha.stack.vm_backup.transfer.nbd import Options, served
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import QEMU_LOGS, domain_uuid
+from kvmha.stack.vms.firmware.desired_xml import TPMS, store_name
+from kvmha.stack.vms.libvirt import selinux
+from kvmha.stack.vms.libvirt.client import PROOF
+from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.processes import guest_processes
+from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
 
 # Where AppArmor and SELinux expect disks, and sockets.
 SCRATCH, SOCKETS = Path("/var/lib/libvirt/images"), Path("/run/libvirt")
@@ -60,9 +60,9 @@ class Boot:
         self._here, self._vm, self.backup = here, vm, backup
         self._virsh, self.name = Virsh(here.runner, here.uri), f"{PROOF}{vm.name}"
         uuid = domain_uuid(here.cluster.cluster.first_name, self.name)
-        self.root, _ = restore_domain.hardware(backup.xml(), self.name, backup.disks)
+        self.root, _ = desired_domain.hardware(backup.xml(), self.name, backup.disks)
         self.root.set("type", vm.type)
-        restore_domain.set_uuid(self.root, uuid)
+        desired_domain.set_uuid(self.root, uuid)
         self._scratch, self._tpm = SCRATCH / self.name, Path(TPMS, uuid)
         self._sockets = SOCKETS / f"kvmha-{uuid[:8]}"
         self._log = Path(QEMU_LOGS, f"{self.name}-serial.log")

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_hardware import add_agent_channel
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware import desired_xml as firmware
-from kvmha.vms.install.desired import log_console
+from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_hardware import add_agent_channel
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware import desired_xml as firmware
+from kvmha.stack.vms.install.desired import log_console
 
 _UNWANTED = (
     "on_poweroff | on_reboot | on_crash | metadata | devices/interface | devices/watchdog"
@@ -28,7 +28,7 @@ def isolate(root: Element, folder: str, exports: Mapping[str, tuple[str, str]], 
     for event in ("on_poweroff", "on_reboot", "on_crash"):  # a boot loop is no heartbeat
         domain.add(root, event, "destroy")
     for target, (socket, name) in exports.items():
-        above = restore_domain.attach(root, target, f"{folder}/{target}.qcow2", "qcow2")
+        above = desired_domain.attach(root, target, f"{folder}/{target}.qcow2", "qcow2")
         above.find("driver").attrib.pop("io", None)
         above.find("driver").set("cache", "unsafe")
         below = domain.add(above, "backingStore", type="network")

@@ -10,25 +10,24 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext, lasts, looks
 from kvmha.core import printable, values
 from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.values import MIB
-from kvmha.host import system as host
-from kvmha.host import system_room as room
-from kvmha.vm_backup.format_records import PROOF, Attempt
-from kvmha.vm_backup.proof import system_boot
-from kvmha.vm_backup.proof.system_boot import Boot, Silent, Unbootable, agent_answers
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store.system_losses import record_loss
-from kvmha.vm_backup.store.system_source import Backup, find
-from kvmha.vm_backup.transfer.system_load import Damaged, verify
-from kvmha.vms.domain.defaults import size_of
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import refuse_busy
-from kvmha.vms.system_processes import guest_processes
-from kvmha.vms.tasks.system import Task, running
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host, room
+from kvmha.stack.node_calls import NodeContext, lasts, looks
+from kvmha.stack.vm_backup.format_records import PROOF, Attempt
+from kvmha.stack.vm_backup.proof import boot as proof_boot
+from kvmha.stack.vm_backup.proof.boot import Boot, Silent, Unbootable, agent_answers
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store.losses import record_loss
+from kvmha.stack.vm_backup.store.source import Backup, find
+from kvmha.stack.vm_backup.transfer.load import Damaged, verify
+from kvmha.stack.vms.domain.defaults import size_of
+from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.lock import refuse_busy
+from kvmha.stack.vms.processes import guest_processes
+from kvmha.stack.vms.tasks.tasks import Task, running
 
 # The host's spare memory at the boot, and later, when QEMU has taken its own share.
 _RESERVE, _LAST_RESERVE = 256 * MIB, 64 * MIB
@@ -135,7 +134,7 @@ def _fitting(here: NodeContext, vm: Vm, backup: Backup) -> Boot:
         raise _untried(vm, why, f"salt-run kvmha.backup_vm {vm.name}")
     boot = Boot(here, vm, backup)
     _require_memory(here, vm, boot, _RESERVE)
-    room.require([(system_boot.SCRATCH, 0)], f"the proof of {vm.name}")
+    room.require([(proof_boot.SCRATCH, 0)], f"the proof of {vm.name}")
     return boot
 
 

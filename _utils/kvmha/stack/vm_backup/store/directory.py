@@ -18,14 +18,13 @@ from pathlib import Path
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, of_system
 from kvmha.core.wait import pause
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import Manifest
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store import system_source as source
-from kvmha.vm_backup.store.system_shelf import Shelf, Stored
-from kvmha.vm_backup.transfer.system_load import damage_mark
-from kvmha.vms.tasks.system_child import Advance
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import host
+from kvmha.stack.vm_backup.format_records import Manifest
+from kvmha.stack.vm_backup.store import source, store
+from kvmha.stack.vm_backup.store.shelf import Shelf, Stored
+from kvmha.stack.vm_backup.transfer.load import damage_mark
+from kvmha.stack.vms.tasks.child import Advance
 
 DRAFTS, _REMOVED = ".partial", ".removed-"
 CONTACT_SECONDS = 30.0  # the limit where giving up loses no work

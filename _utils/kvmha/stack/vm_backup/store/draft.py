@@ -14,12 +14,11 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import utc
-from kvmha.vm_backup.format_records import Manifest
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store import system_source as source
-from kvmha.vm_backup.store.system_directory import DRAFTS, once_closed
-from kvmha.vm_backup.transfer import system_stream as stream
-from kvmha.vms.tasks.system_child import Advance
+from kvmha.stack.vm_backup.format_records import Manifest
+from kvmha.stack.vm_backup.store import source, store
+from kvmha.stack.vm_backup.store.directory import DRAFTS, once_closed
+from kvmha.stack.vm_backup.transfer import stream
+from kvmha.stack.vms.tasks.child import Advance
 
 _SUMS, _NAME = "SHA256SUMS", "%Y%m%dT%H%M%SZ"
 SMB_STATISTICS = Path("/proc/fs/cifs/Stats")

@@ -7,13 +7,12 @@ from contextlib import suppress
 from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import BACKUP, Attempt
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store import system_directory as directory
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import vm_lock
-from kvmha.vms.tasks.system_child import in_child
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vm_backup.format_records import BACKUP, Attempt
+from kvmha.stack.vm_backup.store import directory, store
+from kvmha.stack.vms.lock import vm_lock
+from kvmha.stack.vms.tasks.child import in_child
 
 
 def record_loss(cluster: ClusterSpec, name: str) -> None:

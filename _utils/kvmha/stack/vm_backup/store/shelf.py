@@ -6,8 +6,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.format_records import History, Identity, Manifest
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.format_records import History, Identity, Manifest
 
 
 @dataclass(frozen=True)

@@ -16,15 +16,15 @@ from kvmha.core import files, limits, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.records import NewerFormat
 from kvmha.core.values import MIB
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import Identity, Manifest, SavedDisk
-from kvmha.vm_backup.restore.domain import hardware
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.transfer.system_load import Damaged, Layer, damage_mark
-from kvmha.vms.domain import format as domain
-from kvmha.vms.firmware.desired_xml import store_path
-from kvmha.vms.format_image import HEADER, identify, qcow2_header
-from kvmha.vms.tasks.system_child import Advance, in_child
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vm_backup.desired_domain import hardware
+from kvmha.stack.vm_backup.format_records import Identity, Manifest, SavedDisk
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.transfer.load import Damaged, Layer, damage_mark
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.firmware.desired_xml import store_path
+from kvmha.stack.vms.format_image import HEADER, identify, qcow2_header
+from kvmha.stack.vms.tasks.child import Advance, in_child
 
 _XML, _FIRMWARE = "domain.xml", "firmware/"
 _NAME = r"\w[\w.-]*"

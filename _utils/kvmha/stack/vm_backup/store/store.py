@@ -19,9 +19,9 @@ from kvmha.core.errors import KvmhaError, Refused, TimedOut, UnsafePath
 from kvmha.core.limits import Limit
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vm_backup.format_records import HISTORY, Attempt, History, Identity, Manifest
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vm_backup.format_records import HISTORY, Attempt, History, Identity, Manifest
 
 MANIFEST = "manifest.json"
 _NAME = re.compile(r"\d{8}T\d{6}Z")

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, records
-from kvmha.vm_backup.transfer.clusters import Clusters, Extents
+from kvmha.stack.vm_backup.transfer.clusters import Clusters, Extents
 
 _FILE = ".changes.json"
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from lxml.builder import E
 
 from kvmha.core import xml_text
-from kvmha.vms.domain.format import Element
+from kvmha.stack.vms.domain.format import Element
 
 
 @dataclass(frozen=True)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from kvmha.core.runner import Runner
-from kvmha.vm_backup.take.format_libvirt import Disk
-from kvmha.vm_backup.transfer import system_nbd as nbd
-from kvmha.vm_backup.transfer.clusters import Clusters, Extents
-from kvmha.vm_backup.transfer.system_nbd import Options
+from kvmha.stack.vm_backup.take.format_libvirt import Disk
+from kvmha.stack.vm_backup.transfer import nbd
+from kvmha.stack.vm_backup.transfer.clusters import Clusters, Extents
+from kvmha.stack.vm_backup.transfer.nbd import Options
 
 
 @dataclass(frozen=True)

@@ -11,23 +11,22 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.spec.cluster import xml_path
-from kvmha.vm_backup.format_records import SCRATCH, Manifest
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.take import system_images as images
-from kvmha.vm_backup.take.format_libvirt import Disk
-from kvmha.vm_backup.take.system_images import Instant, Source
-from kvmha.vm_backup.transfer.system_nbd import over_nbd
-from kvmha.vms import system_freeze as freezes
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup.format_records import SCRATCH, Manifest
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.take import format_libvirt, images
+from kvmha.stack.vm_backup.take.format_libvirt import Disk
+from kvmha.stack.vm_backup.take.images import Instant, Source
+from kvmha.stack.vm_backup.transfer.nbd import over_nbd
+from kvmha.stack.vms import freezes
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 # libvirt has a private folder for each domain here; AppArmor and SELinux let QEMU listen in it.
 PRIVATE = Path("/var/lib/libvirt/qemu")

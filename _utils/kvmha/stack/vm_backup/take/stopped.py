@@ -6,25 +6,23 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.disks.sources import key
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.spec.volumes import path, volumes
-from kvmha.vm_backup.format_records import BACKUP, Manifest
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.take import system_images as images
-from kvmha.vm_backup.take.format_libvirt import Disk
-from kvmha.vm_backup.take.system_images import Instant, Source
-from kvmha.vm_backup.transfer.system_nbd import Options
-from kvmha.vms.domain import format as domain
-from kvmha.vms.guard import system as guard
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.model.volumes import path, volumes
+from kvmha.stack.disks.disk_sources import key
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.vm_backup.format_records import BACKUP, Manifest
+from kvmha.stack.vm_backup.take import format_libvirt, images
+from kvmha.stack.vm_backup.take.format_libvirt import Disk
+from kvmha.stack.vm_backup.take.images import Instant, Source
+from kvmha.stack.vm_backup.transfer.nbd import Options
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.guard import chains, guard
 
 _STARTS = "//lrm_resource[@id=$id]/*[@operation!='monitor']/@transition-key"
 

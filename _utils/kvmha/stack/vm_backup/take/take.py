@@ -10,35 +10,32 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age, rounded_size
-from kvmha.host import system_room as room
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store import system_directory as directory
-from kvmha.vm_backup.store.system_draft import Draft, name_at
-from kvmha.vm_backup.store.system_shelf import Shelf
-from kvmha.vm_backup.take import format_libvirt
-from kvmha.vm_backup.take import system_stopped as stopped
-from kvmha.vm_backup.take import system_turn as turn
-from kvmha.vm_backup.take.format_libvirt import Disk
-from kvmha.vm_backup.take.system_changes import with_earlier
-from kvmha.vm_backup.take.system_images import Source
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vm_backup.transfer import system_save
-from kvmha.vms.domain.overlays import base_of
-from kvmha.vms.firmware.system_state import FirmwareState, default_store, store_of
-from kvmha.vms.guard import system as guard
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.system_lock import refuse_busy
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.system import Cancelled, Task
-from kvmha.vms.tasks.system_child import Advance, in_child
+from kvmha.model.vms import Vm
+from kvmha.stack.host import room
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.format_records import BACKUP, Attempt, Manifest, SavedDisk
+from kvmha.stack.vm_backup.store import directory, store
+from kvmha.stack.vm_backup.store.draft import Draft, name_at
+from kvmha.stack.vm_backup.store.shelf import Shelf
+from kvmha.stack.vm_backup.take import format_libvirt, stopped, turn
+from kvmha.stack.vm_backup.take.changes import with_earlier
+from kvmha.stack.vm_backup.take.format_libvirt import Disk
+from kvmha.stack.vm_backup.take.images import Source
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vm_backup.transfer import save
+from kvmha.stack.vms.domain.overlays import base_of
+from kvmha.stack.vms.firmware.state import FirmwareState, default_store, store_of
+from kvmha.stack.vms.guard import guard
+from kvmha.stack.vms.lock import refuse_busy
+from kvmha.stack.vms.snapshots import layers
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.child import Advance, in_child
+from kvmha.stack.vms.tasks.tasks import Cancelled, Task
 
 R = TypeVar("R")
 _INCREMENTALS = "docs/how-to/vm-backups.md#get-incremental-backups"
@@ -270,7 +267,7 @@ class _Backup:
         changes = changes if sizes.get(disk.target) == size else None
         is_overlay = base_of(disk.path) != disk.path
         own = layers.chain(runner, disk.path)[-1].format if is_overlay else disk.format
-        digest = system_save.save(
+        digest = save.save(
             task,
             runner,
             source.image,

@@ -7,18 +7,18 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.wait import pause
-from kvmha.pacemaker import system as pacemaker
-from kvmha.spec.cluster import xml_path
-from kvmha.vm_backup.format_records import BACKUP
-from kvmha.vm_backup.system_slots import Slots
-from kvmha.vm_backup.take.system_running import Running
-from kvmha.vms.schema import Vm
-from kvmha.vms.tasks.record import CLONE
-from kvmha.vms.tasks.system import Task
+from kvmha.model.cluster import xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.vm_backup.format_records import BACKUP
+from kvmha.stack.vm_backup.slots import Slots
+from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms.tasks.record import CLONE
+from kvmha.stack.vms.tasks.tasks import Task
 
 _POLL_SECONDS = 5
 _DONE = {BACKUP: "backed up", CLONE: "cloned"}

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import compress
 
 from kvmha.core.errors import KvmhaError
-from kvmha.vm_backup.transfer.clusters import (
+from kvmha.stack.vm_backup.transfer.clusters import (
     CLUSTER,
     ENTRIES,
     SPAN,

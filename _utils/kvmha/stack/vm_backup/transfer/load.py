@@ -14,13 +14,12 @@ from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.vm_backup.transfer import system_nbd as nbd
-from kvmha.vm_backup.transfer import system_stream as stream
-from kvmha.vm_backup.transfer.clusters import SPAN, Clusters, extents_of, pieces, units
-from kvmha.vm_backup.transfer.format_qcow2 import LARGEST, Layout, Malformed, Reader
-from kvmha.vms.guard import system as guard
-from kvmha.vms.tasks.system import Task
-from kvmha.vms.tasks.system_child import Advance
+from kvmha.stack.vm_backup.transfer import nbd, stream
+from kvmha.stack.vm_backup.transfer.clusters import SPAN, Clusters, extents_of, pieces, units
+from kvmha.stack.vm_backup.transfer.format_qcow2 import LARGEST, Layout, Malformed, Reader
+from kvmha.stack.vms.guard import guard
+from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.tasks.tasks import Task
 
 _Write = Callable[[int, memoryview], None]
 _FLUSH_BYTES, _ZERO_BYTES = 32 * MIB, 16 * MIB

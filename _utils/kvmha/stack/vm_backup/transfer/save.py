@@ -10,10 +10,9 @@ from pathlib import Path
 from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host.system_room import NoRoom
-from kvmha.vm_backup.transfer import system_nbd as nbd
-from kvmha.vm_backup.transfer import system_stream as stream
-from kvmha.vm_backup.transfer.clusters import (
+from kvmha.stack.host.room import NoRoom
+from kvmha.stack.vm_backup.transfer import nbd, stream
+from kvmha.stack.vm_backup.transfer.clusters import (
     CLUSTER,
     SPAN,
     ZEROS,
@@ -23,10 +22,10 @@ from kvmha.vm_backup.transfer.clusters import (
     pieces,
     units,
 )
-from kvmha.vm_backup.transfer.format_qcow2 import LARGEST, Layout
-from kvmha.vm_backup.transfer.system_nbd import Client, Options
-from kvmha.vms.tasks.system import Task
-from kvmha.vms.tasks.system_child import Advance
+from kvmha.stack.vm_backup.transfer.format_qcow2 import LARGEST, Layout
+from kvmha.stack.vm_backup.transfer.nbd import Client, Options
+from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.tasks.tasks import Task
 
 _ALLOCATION, _IS_ZERO = "base:allocation", 2
 _SAMPLE = 4096

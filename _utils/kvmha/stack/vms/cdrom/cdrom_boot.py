@@ -7,12 +7,12 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_suspension as suspension
-from kvmha.vms.domain.desired_hardware import WINDOWS
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.hardware import recorded
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms import suspension
+from kvmha.stack.vms.domain.desired_hardware import WINDOWS
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.hardware import recorded
 
 _REQUEST = ".boot-cd"
 

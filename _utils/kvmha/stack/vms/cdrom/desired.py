@@ -11,12 +11,12 @@ import copy
 from lxml import etree
 
 from kvmha.core.xml_text import select
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_disks import SEED
-from kvmha.vms.domain.desired_hardware import is_foreign
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.hardware import I440FX, family_of, recorded
-from kvmha.vms.schema import Vm
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_disks import SEED
+from kvmha.stack.vms.domain.desired_hardware import is_foreign
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.hardware import I440FX, family_of, recorded
 
 ALIAS = "ua-cdrom"  # also QEMU's name for the drive, which agents/vm/cdrom.sh uses
 DRIVE = f"devices/disk[alias/@name='{ALIAS}']"

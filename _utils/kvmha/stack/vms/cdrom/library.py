@@ -6,11 +6,11 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.disks.sources import sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known
-from kvmha.vms.cdrom.places import is_within, mounts
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known
+from kvmha.model.vms import Vm
+from kvmha.stack.disks.disk_sources import sources
+from kvmha.stack.vms.cdrom.places import is_within, mounts
 
 _FOLDER = "iso"
 # The first volume descriptor of ISO 9660 (ECMA-119) or UDF (ECMA-167), behind its type.

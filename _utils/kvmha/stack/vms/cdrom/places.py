@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 
 
 def mounts(spec: ClusterSpec, vm: Vm) -> list[str]:

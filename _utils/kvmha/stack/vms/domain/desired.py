@@ -14,23 +14,29 @@ from kvmha.core.errors import InvalidInput, Problem, Refused
 from kvmha.core.memo import derived, recent_per_look
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.disks import sources as disk_sources
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import desired_monitor
-from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware, desired_label, generation, overlays, pci
-from kvmha.vms.domain import desired_xml as domain_desired_xml
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain.hardware import Offers, recorded
-from kvmha.vms.domain.identity import identified
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.firmware.desired_xml import in_folder
-from kvmha.vms.format_image import Image
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.domain import Domain
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.cdrom import desired as cdrom
+from kvmha.stack.vms.domain import (
+    defaults,
+    desired_disks,
+    desired_hardware,
+    desired_label,
+    generation,
+    merge,
+    overlays,
+    pci,
+)
+from kvmha.stack.vms.domain import desired_xml as domain_desired_xml
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.hardware import Offers, recorded
+from kvmha.stack.vms.domain.identity import identified
+from kvmha.stack.vms.firmware.desired_xml import in_folder
+from kvmha.stack.vms.format_image import Image
 
 QEMU_LOGS = "/var/log/libvirt/qemu"
 _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")
@@ -55,7 +61,7 @@ class Observed:
     is_open: bool = False
     images: Mapping[str, Image] = field(default_factory=dict)
     leftovers: tuple[str, ...] = ()
-    disks: domain_disks.ObservedDisks = field(default_factory=domain_disks.ObservedDisks)
+    disks: desired_disks.ObservedDisks = field(default_factory=desired_disks.ObservedDisks)
     monitor: str | None = None
 
 
@@ -96,7 +102,7 @@ def domain_uuid(cluster: str, vm: str) -> str:
 def build(spec: ClusterSpec, vm: Vm) -> domain.Element:
     """Return the domain XML that ``vm`` wants, without default hardware."""
     root = _with_settings(_shorthand(spec, identified(spec, vm, None), None), vm)
-    domain_merge.mark_owned(root)
+    merge.mark_owned(root)
     return root
 
 
@@ -104,7 +110,7 @@ def _with_settings(root: domain.Element, vm: Vm) -> domain.Element:
     """Return a copy of ``root`` with ``vm.domain`` laid over it; without that, ``root`` itself."""
     if vm.domain is None:
         return root
-    return domain_merge.merge(root, domain_desired_xml.encode(vm.domain))
+    return merge.merge(root, domain_desired_xml.encode(vm.domain))
 
 
 def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> domain.Element:
@@ -117,14 +123,14 @@ def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> doma
             root, "uuid", settings.uuid or domain_uuid(spec.cluster.first_name, vm.first_name)
         )
     for tag in ("memory",) if settings.whole else ("memory", "currentMemory"):
-        domain_defaults.set_size(domain.add(root, tag), vm.memory)
+        defaults.set_size(domain.add(root, tag), vm.memory)
     domain.add(root, "vcpu", str(vm.vcpus))
     if not settings.whole:
         _add_defaults(root, vm, (settings.os and settings.os.arch) or "x86_64")
     elif vm.machine:
         domain.add(domain.add(root, "os"), "type", "hvm", machine=vm.machine)
     devices = domain.add(root, "devices")
-    domain_disks.add(devices, spec, vm, stored)
+    desired_disks.add(devices, spec, vm, stored)
     _add_interfaces(devices, vm)
     _add_serial(devices, spec, vm)
     _add_watching(devices, vm)
@@ -151,19 +157,19 @@ def complete(
     cdrom.add_drive(result, vm, stored)
     generation.keep(result, stored, is_preview=offers is None)
     if stored is None:
-        domain_merge.mark_owned(result)
+        merge.mark_owned(result)
     else:
-        result = domain_merge.merge(cdrom.emptied(stored), result)
+        result = merge.merge(cdrom.emptied(stored), result)
         desired_hardware.fit_cores(result, vm)
     cdrom.load(result, vm, stored)
-    domain_disks.put_seed_last(result, spec, vm)
+    desired_disks.put_seed_last(result, spec, vm)
     if hardware:
         before = stored
         if stored is not None and not recorded(stored):
             before = copy.deepcopy(stored)
             pci.pin(before)
         pci.pin(result, before)
-    domain_merge.ask_memory_at_start(result)
+    merge.ask_memory_at_start(result)
     return in_folder(result, spec, vm)
 
 
@@ -216,7 +222,7 @@ def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
     ]
     changes += desired_monitor.changes(spec, vm, observed.monitor)
     changes += _disk_changes(spec, vm, observed, notes)
-    changes += domain_disks.changes(spec, vm, observed.disks, notes, files=bool(observed.images))
+    changes += desired_disks.changes(spec, vm, observed.disks, notes, files=bool(observed.images))
     advice: list[str] = []
     changes += _xml_changes(spec, vm, observed, advice)
     if observed.is_open:
@@ -236,12 +242,12 @@ def desired_xml(
 
 def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str]) -> list[Change]:
     named = set()
-    if observed.xml is not None and len(observed.images) < len(domain_disks.file_disks(vm)):
+    if observed.xml is not None and len(observed.images) < len(desired_disks.file_disks(vm)):
         named = set(
             map(overlays.base_of, domain.disk_files(parse_stored(spec, vm, observed.xml)).values())
         )
     changes = []
-    for disk in domain_disks.file_disks(vm):
+    for disk in desired_disks.file_disks(vm):
         image = observed.images.get(disk.file)
         path = disk_sources.path_of(spec, vm, disk)
         if image is None:
@@ -255,7 +261,7 @@ def _disk_changes(spec: ClusterSpec, vm: Vm, observed: Observed, notes: list[str
             address = f"domain:{vm.name}:file[{disk.file}]"
             changes.append(Change(Action.CREATE, address, None, description, cost))
             continue
-        if image.format != (form := domain_disks.new_format(vm, disk)):
+        if image.format != (form := desired_disks.new_format(vm, disk)):
             notes.append(f"{path} is {image.format}, not {form}: left unchanged")
         if values.rounded_up(image.size) != disk.size:  # a raw file may end within a sector
             have, want = values.size(image.size), values.size(disk.size)
@@ -294,7 +300,7 @@ def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Ch
 
     Without it a value that was there before the pillar named it would never leave with it.
     """
-    was, now = domain_merge.owned(old), domain_merge.owned(new)
+    was, now = merge.owned(old), merge.owned(new)
     if was == now:
         return []
     description = f"{len(now)} values, {len(now - was)} of them new"
@@ -309,7 +315,7 @@ def parse_stored(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
 
 def _describe_disk(vm: Vm, disk: Disk) -> str:
     source = f" from {disk.source}" if disk.source else ", empty"
-    return f"{domain_disks.new_format(vm, disk)} {values.size(disk.size)}{source}"
+    return f"{desired_disks.new_format(vm, disk)} {values.size(disk.size)}{source}"
 
 
 def _add_interfaces(devices: domain.Element, vm: Vm) -> None:

@@ -19,14 +19,14 @@ from kvmha.core.consent import Objection, Signature, Stamp
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
 from kvmha.core.xml_text import select
-from kvmha.disks import sources as disk_sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.merge import owned
-from kvmha.vms.domain.schema_disks import DomainDisk
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.domain.disks import DomainDisk
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.merge import owned
 
 RECORD, SEED, ANSWERS = "disks.json", "seed.iso", "answers.iso"
 STARTED, FILLED, FINISHED = "started", "filled", "finished"

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from kvmha.core.errors import Refused
 from kvmha.core.xml_text import select
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import hardware as domain_hardware
-from kvmha.vms.domain import tpm_migration
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.hardware import I440FX, Q35, Hardware, Offers
-from kvmha.vms.domain.merge import owned
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.domain import Domain
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import hardware as domain_hardware
+from kvmha.stack.vms.domain import tpm_migration
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.hardware import I440FX, Q35, Hardware, Offers
+from kvmha.stack.vms.domain.merge import owned
 
 WINDOWS = "windows"
 AGENT = "org.qemu.guest_agent.0"  # the name that the guest's agent looks for

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import zlib
 
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.hardware import Offers
-from kvmha.vms.libvirt.migration_default import needs_label
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.hardware import Offers
+from kvmha.stack.vms.libvirt.migration_default import needs_label
 
 _CATEGORIES = 1024
 

@@ -6,13 +6,13 @@ from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem
-from kvmha.schema.xml_codec import Encoder, Reader, as_text, elements
-from kvmha.schema.xml_fields import Field, fields_of, scalar
-from kvmha.spec.reader import read_part
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.schema import Vm
+from kvmha.model.domain import Domain
+from kvmha.model.reader import read_part
+from kvmha.model.schema.xml_codec import Encoder, Reader, as_text, elements
+from kvmha.model.schema.xml_fields import Field, fields_of, scalar
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import defaults
+from kvmha.stack.vms.domain import format as domain
 
 
 def encode(settings: Domain) -> domain.Element:
@@ -27,11 +27,11 @@ def export(root: domain.Element) -> dict[str, Any]:
     against the same XML it changes nothing. Raises InvalidInput where the domain cannot be one
     of ``vms``: its name, its memory.
     """
-    root = domain_defaults.lasting(root)
+    root = defaults.lasting(root)
     problems: list[Problem] = []
     item: dict[str, Any] = {"name": root.findtext("name") or ""}
     memory = root.find("memory")
-    size = None if memory is None else domain_defaults.size_of(memory)
+    size = None if memory is None else defaults.size_of(memory)
     if size is None:
         problems.append(Problem("memory", "is missing or not a valid size", "specify it in KiB"))
     item["memory"] = values.size(size or 1024)
@@ -63,11 +63,11 @@ def kinds_of_vm() -> tuple[str, ...]:
 
 class _Encoder(Encoder):
     def spelt(self, name: str, value: Any) -> str:
-        return domain_defaults.spelt(name, value)
+        return defaults.spelt(name, value)
 
     def text(self, element: Any, field: Field, value: Any) -> None:
         if field.meta.kind == "size":
-            domain_defaults.set_size(element, value)
+            defaults.set_size(element, value)
         else:
             element.text = value
 
@@ -99,7 +99,7 @@ class _Reader(Reader):
     def text(self, element: Any, field: Field) -> Any:
         if field.meta.kind != "size":
             return element.text
-        size = domain_defaults.size_of(element)
+        size = defaults.size_of(element)
         return None if size is None else values.size(size)
 
 
@@ -110,4 +110,4 @@ def _different(element: Any, again: Any) -> set[str]:
 
 
 def _canonical(element: Any, tag: str) -> list[Any]:
-    return [domain_defaults.canonical(child) for child in element.iterfind(tag)]
+    return [defaults.canonical(child) for child in element.iterfind(tag)]

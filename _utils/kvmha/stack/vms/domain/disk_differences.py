@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.overlays import target_of
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.overlays import target_of
 
 BEFORE_RESTART = "before a restart, see docs/how-to/domains.md#if-a-vm-runs-on-other-disks"
 _WRITABLE = "devices/disk[source][not(readonly or @device='cdrom' or @device='floppy')]"

@@ -19,8 +19,7 @@ from kvmha.core import limits, records, secrets, xml_text
 from kvmha.core import values as core_values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import match as domain_match
+from kvmha.stack.vms.domain import defaults, match
 
 Element: TypeAlias = Any  # lxml brings no types
 # Address, element, attribute (empty for the element's text), and what it says.
@@ -137,7 +136,7 @@ def disk_files(root: Element) -> dict[str, str]:
 
 def _device_list(root: Element) -> list[tuple[str, Element]]:
     devices = root.find("devices")
-    return [] if devices is None else list(domain_match.children(devices))
+    return [] if devices is None else list(match.children(devices))
 
 
 def _devices(root: Element) -> set[str]:
@@ -159,7 +158,7 @@ def walk(element: Element) -> list[Value]:
 def _collect(element: Element, path: str, found: list[Value]) -> None:
     """Add the values of ``element``, whose address is ``path``."""
     tag, attributes, has_children = element.tag, element.items(), len(element)
-    size = domain_defaults.size_of(element) if tag in domain_defaults.SIZES else None
+    size = defaults.size_of(element) if tag in defaults.SIZES else None
     for name, value in attributes:
         if size is None or name != "unit":
             found.append((f"{path}@{name}", element, name, value))
@@ -170,6 +169,6 @@ def _collect(element: Element, path: str, found: list[Value]) -> None:
         )
     if has_children:
         prefix = "" if not path or tag in _WRAPPERS else f"{path}."
-        for name, child in domain_match.children(element):
+        for name, child in match.children(element):
             if (below := child.tag) != OWNED:
                 _collect(child, "" if below in _WRAPPERS else prefix + name, found)

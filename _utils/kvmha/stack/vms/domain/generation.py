@@ -13,7 +13,7 @@ import uuid
 
 from lxml import etree
 
-from kvmha.vms.domain.format import Element
+from kvmha.stack.vms.domain.format import Element
 
 _NAMESPACE = "urn:kvmha:generation:1"
 _RECORD = f"{{{_NAMESPACE}}}renewed"

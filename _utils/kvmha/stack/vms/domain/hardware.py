@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, fields
 from lxml import etree
 
 from kvmha.core import xml_text
-from kvmha.vms.domain.format import Element
+from kvmha.stack.vms.domain.format import Element
 
 # Not the namespace of the record of owned values: libvirt keeps one element for each namespace.
 _NAMESPACE = "urn:kvmha:hardware:1"

@@ -15,14 +15,14 @@ from itertools import islice
 from kvmha.core.errors import Refused
 from kvmha.core.memo import derived
 from kvmha.core.xml_text import select
-from kvmha.disks import sources as disk_sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.merge import owned
-from kvmha.vms.domain.schema_devices import Devices
-from kvmha.vms.schema import Interface, Vm
-from kvmha.vms.schema_disks import Disk
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.domain.devices import Devices
+from kvmha.model.vms import Interface, Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.merge import owned
 
 _MOST_CARDS = 64  # more than a PCI bus holds
 _NO_DEVICES = Devices()

@@ -11,13 +11,10 @@ from lxml import etree
 
 from kvmha.core import values, xml_text
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import match as domain_match
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain import overlays, pci, updates
-from kvmha.vms.domain.desired_disks import SEED
+from kvmha.stack.vms.cdrom import desired as cdrom
+from kvmha.stack.vms.domain import defaults, match, merge, overlays, pci, updates
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_disks import SEED
 
 # Buses on which QEMU plugs disks while the guest runs.
 HOT_BUSES = ("virtio", "scsi", "usb")
@@ -91,7 +88,7 @@ def live(
     repeats what the domain has refused.
     """
     after = copy.deepcopy(running)
-    refused = set() if on_request else domain_merge.refused(running)
+    refused = set() if on_request else merge.refused(running)
     loss = Disruption.RELOAD if on_request else Disruption.RESOURCE_RESTART
     steps = []
 
@@ -108,9 +105,9 @@ def live(
     for update in [*updates.media(after, desired, exists), *updates.cards(after, desired)]:
         _update(update, take)
     for system in after.xpath("os[not(@firmware)][loader/@type='pflash']"):
-        if "os@firmware" in domain_merge.owned(after):
+        if "os@firmware" in merge.owned(after):
             system.set("firmware", "efi")  # libvirt 9 replaces it with the files that it selected
-    merged = domain_merge.merge(after, desired)
+    merged = merge.merge(after, desired)
     for root in (after, merged):
         etree.strip_elements(root, cdrom.RECORD)  # only the stored XML needs it
     return Live(tuple(steps), tuple(domain.diff(name, after, merged)))
@@ -128,22 +125,22 @@ def record(
     """
     changed = {step.part for step in done if step.verb != DETACH}
     present = {domain.device_of(address) for address in domain.values(running)}
-    names = {name for name in domain_merge.owned(desired) if domain.device_of(name) in changed}
+    names = {name for name in merge.owned(desired) if domain.device_of(name) in changed}
     ends = tuple(f"{it.part}.{tag}" for it in done if it.verb == UPDATE for tag in updates.PARTS)
-    for name in (it for it in domain_merge.owned(running) if not it.startswith(ends)):
+    for name in (it for it in merge.owned(running) if not it.startswith(ends)):
         part = domain.device_of(name)
         if part in present or not part.startswith(("disk[", "interface[", "controller[")):
             names.add(name)
-    memory = _wanted(desired) if "currentMemory" in changed else domain_merge.asked_memory(running)
-    keys = domain_merge.refused(running) - {step.key for step in done}
-    return domain_merge.marker(names, memory, keys | {step.key for step in refused})
+    memory = _wanted(desired) if "currentMemory" in changed else merge.asked_memory(running)
+    keys = merge.refused(running) - {step.key for step in done}
+    return merge.marker(names, memory, keys | {step.key for step in refused})
 
 
 _Take = Callable[[Step], bool]  # adds a step; False if the domain has refused it before
 
 
 def _memory(after: domain.Element, desired: domain.Element, take: _Take) -> None:
-    have, want = domain_merge.asked_memory(after) or _wanted(after), _wanted(desired)
+    have, want = merge.asked_memory(after) or _wanted(after), _wanted(desired)
     has_balloon = after.xpath("devices/memballoon[not(@model='none')]")
     if want != have and has_balloon and 0 < want <= _size(after, "memory"):
         change = _change("currentMemory", values.size(have), values.size(want))
@@ -172,13 +169,13 @@ def _processors(after: domain.Element, desired: domain.Element, take: _Take) -> 
 
 
 def _unplug(after: domain.Element, desired: domain.Element, take: _Take, loss: Disruption) -> None:
-    leaving = domain_merge.owned(after) - domain_merge.owned(desired)
+    leaving = merge.owned(after) - merge.owned(desired)
     for name, device in reversed(list(_hot_devices(after, desired))):
         is_needed = device.tag == "controller" and after.xpath("devices/disk/target[@bus='scsi']")
         if name in leaving and _is_seed(device):  # system_seed takes it out, without permission
             after.find("devices").remove(device)
         elif name in leaving and not is_needed:
-            old = domain.describe(domain_defaults.lasting(after), name)
+            old = domain.describe(defaults.lasting(after), name)
             change = Change(Action.DELETE, name, old, None, loss)
             if take(Step(change, name, DETACH, xml=_text(device))):
                 after.find("devices").remove(device)
@@ -225,7 +222,7 @@ def _is_seed(device: domain.Element) -> bool:
 
 def _is_hot(device: domain.Element) -> bool:
     if device.tag == "interface" or device.xpath(f"self::{_SCSI}"):
-        return bool(domain_match.identity(device))
+        return bool(match.identity(device))
     is_fixed = device.get("device", "disk") in ("cdrom", "floppy")
     return device.tag == "disk" and not is_fixed and device.find("target").get("bus") in HOT_BUSES
 
@@ -240,13 +237,13 @@ def _change(address: str, old: str, new: str) -> Change:
 
 def _size(root: domain.Element, tag: str) -> int:
     element = root.find(tag)
-    return (domain_defaults.size_of(element) or 0) if element is not None else 0
+    return (defaults.size_of(element) or 0) if element is not None else 0
 
 
 def _set_size(root: domain.Element, size: int) -> None:
     element = root.find("currentMemory")
     if element is not None:
-        domain_defaults.set_size(element, size)
+        defaults.set_size(element, size)
 
 
 def _text(device: domain.Element) -> str:

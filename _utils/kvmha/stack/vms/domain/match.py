@@ -7,7 +7,7 @@ from typing import Any, TypeAlias
 
 from lxml import etree
 
-from kvmha.vms.domain.defaults import is_same, normalized
+from kvmha.stack.vms.domain.defaults import is_same, normalized
 
 Element: TypeAlias = Any  # lxml brings no types
 

@@ -16,10 +16,8 @@ from typing import TypeAlias
 from lxml import etree
 
 from kvmha.core.xml_text import select, text_of
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import match as domain_match
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import NAMESPACE, OWNED, Element, Value, devices_by_name, walk
+from kvmha.stack.vms.domain import defaults, match, overlays
+from kvmha.stack.vms.domain.format import NAMESPACE, OWNED, Element, Value, devices_by_name, walk
 
 Place: TypeAlias = tuple[Element, str]  # an element and its attribute, or nothing for its text
 
@@ -116,7 +114,7 @@ def asked_memory(root: Element) -> int:
 def ask_memory_at_start(root: Element) -> None:
     """Record the balloon's size: a guest has all its memory until its driver has started."""
     mark, sizes = root.find(f"metadata/{OWNED}"), select(root, "memory | currentMemory")
-    wanted = {domain_defaults.size_of(size) or 0 for size in sizes}
+    wanted = {defaults.size_of(size) or 0 for size in sizes}
     mark.attrib.clear()
     if len(wanted) > 1:
         mark.set("memory", str(min(wanted)))
@@ -149,10 +147,10 @@ class _Overlay:
             for child in list(have):
                 have.remove(child)
             have.attrib.clear()
-        same = domain_defaults.sized(have, want)
+        same = defaults.sized(have, want)
         for name, value in want.attrib.items():
             self.places.add((have, name))
-            if name in same or domain_defaults.is_same(want, name, have.get(name, "\0"), value):
+            if name in same or defaults.is_same(want, name, have.get(name, "\0"), value):
                 continue
             have.set(name, value)
         text = (want.text or "").strip()
@@ -164,10 +162,10 @@ class _Overlay:
             self._lay_children(have, want)
 
     def _lay_children(self, have: Element, want: Element) -> None:
-        for existing, child in list(domain_match.pairs(have, want)):
+        for existing, child in list(match.pairs(have, want)):
             if child.tag == OWNED:
                 continue
-            if existing is None and domain_defaults.is_default(child):
+            if existing is None and defaults.is_default(child):
                 continue
             element = existing
             if child.tag == "devices":  # each of them is recorded
@@ -183,7 +181,7 @@ class _Overlay:
                 self.lay(existing, child)
             if have.tag == "devices":
                 self.devices.add(element)
-        for tag in {child.tag for child in want.iterchildren(*domain_match.WHOLE)}:
+        for tag in {child.tag for child in want.iterchildren(*match.WHOLE)}:
             for extra in have.findall(tag)[len(want.findall(tag)) :]:
                 have.remove(extra)
 
@@ -199,7 +197,7 @@ def _is_type(have: Element, kind: str | None) -> bool:
     by_network = source is not None and "network" in source.attrib
     if have.tag == "interface" and by_network != (kind == "network"):
         return False  # one that runs is of the type that its network is made of
-    return domain_defaults.is_same(have, "type", have.get("type", ""), kind)
+    return defaults.is_same(have, "type", have.get("type", ""), kind)
 
 
 def _is_equal(have: Element, want: Element) -> bool:
@@ -208,11 +206,11 @@ def _is_equal(have: Element, want: Element) -> bool:
         return False
     if etree.tostring(have) == etree.tostring(want):
         return True
-    return bool(domain_defaults.canonical(have) == domain_defaults.canonical(want))
+    return bool(defaults.canonical(have) == defaults.canonical(want))
 
 
 def _count(element: Element) -> int:
-    return sum(not domain_defaults.is_default(child) for child in element.iterchildren("*"))
+    return sum(not defaults.is_default(child) for child in element.iterchildren("*"))
 
 
 def _take_out(element: Element, name: str, desired: set[Element]) -> None:
@@ -221,7 +219,7 @@ def _take_out(element: Element, name: str, desired: set[Element]) -> None:
         element.attrib.pop(name, None)
     else:
         element.text = None
-        if element.tag in domain_defaults.SIZES:
+        if element.tag in defaults.SIZES:
             element.attrib.pop("unit", None)
     parent = element.getparent()
     while parent is not None and not (len(element) or element.attrib or element.text):

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kvmha.core import xml_text
-from kvmha.vms.domain.defaults import UNITS, size_of
+from kvmha.stack.vms.domain.defaults import UNITS, size_of
 
 DEFAULT_PAGE = "0"  # in the place of a size: the host's default for huge pages
 _X86 = ("x86_64", "i686")

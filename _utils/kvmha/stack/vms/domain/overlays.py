@@ -12,7 +12,7 @@ import re
 from lxml import etree
 
 from kvmha.core.xml_text import select
-from kvmha.vms.domain.format import Element
+from kvmha.stack.vms.domain.format import Element
 
 FORMAT = "qcow2"
 _OVERLAY = re.compile(r"(.+)\.kvmha-([1-9][0-9]*)\.qcow2")

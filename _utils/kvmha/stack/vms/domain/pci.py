@@ -11,11 +11,11 @@ import functools
 
 from kvmha.core.errors import Refused
 from kvmha.core.xml_text import select
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.defaults import normalized
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.hardware import Q35, family_of
-from kvmha.vms.domain.merge import owned
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.defaults import normalized
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.hardware import Q35, family_of
+from kvmha.stack.vms.domain.merge import owned
 
 Address = tuple[int, int, int]  # bus, slot, function
 

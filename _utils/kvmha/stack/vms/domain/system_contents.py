@@ -6,18 +6,16 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from kvmha.core.runner import Runner
-from kvmha.disks import sources as disk_sources
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.lvm import system as lvm
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.install.system import install
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
-from kvmha.vms.tasks.system import Task
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.storage.lvm import lvm
+from kvmha.stack.vms import images, vm_disks
+from kvmha.stack.vms.domain import desired, desired_disks
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.install.install import install
+from kvmha.stack.vms.tasks.tasks import Task
 
 
 @dataclass(frozen=True)
@@ -42,23 +40,23 @@ def fill_disks(
     minion: Minion,
     cluster: ClusterSpec,
     vm: Vm,
-    observed: domain.Observed,
+    observed: desired.Observed,
     *,
     xml: str,
     task: Task | None,
 ) -> None:
     """Make the missing disks of ``vm`` and its seed; in a ``task``, then run its installer."""
-    installs = domain_disks.installs(vm, observed.disks, files=bool(observed.images))
+    installs = desired_disks.installs(vm, observed.disks, files=bool(observed.images))
     if installs:
-        vm_disks.note_install(cluster, vm, domain_disks.STARTED)
-    blocks = domain_disks.unwritten(vm, observed.disks)
-    used = domain_disks.block_disks(vm) if task else blocks
+        vm_disks.note_install(cluster, vm, desired_disks.STARTED)
+    blocks = desired_disks.unwritten(vm, observed.disks)
+    used = desired_disks.block_disks(vm) if task else blocks
 
     def on_percent(disk: Disk) -> images.OnProgress:
         return minion.percents(f"disk {disk.place} of {vm.name}")
 
     with lvm.active(runner, cluster, [disk.volume for disk in used if disk.volume]):
-        for disk in domain_disks.file_disks(vm):
+        for disk in desired_disks.file_disks(vm):
             if disk.file not in observed.images:
                 path = disk_sources.path_of(cluster, vm, disk)
                 vm_disks.note_format(cluster, vm, path, disk.format)
@@ -100,5 +98,5 @@ def _image(minion: Minion, disk: Disk) -> str:
 
 def seed_texts(minion: Minion, vm: Vm) -> dict[str, str]:
     """Return the files of the seed, fetched."""
-    texts = domain_disks.seed_texts(vm)
+    texts = desired_disks.seed_texts(vm)
     return {name: minion.read_text(source) for name, source in texts.items()}

@@ -13,42 +13,46 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.disks import sources as disk_sources
-from kvmha.host import system as host
-from kvmha.host import system_homes as homes
-from kvmha.host import system_room as room
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.storage import system_answers as answers
-from kvmha.storage.schema import Filesystem
-from kvmha.vms import desired_monitor
-from kvmha.vms import system_claims as claims
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_folder as folders
-from kvmha.vms import system_images as images
-from kvmha.vms import system_places as places
-from kvmha.vms.adopt import system_pending
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import desired_hardware, system_live, system_offers, system_vlans
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import live as domain_live
-from kvmha.vms.domain import system_guard as guard
-from kvmha.vms.domain import system_named_files as named_files
-from kvmha.vms.domain.identity import identified
-from kvmha.vms.domain.system_contents import Minion, fill_disks, seed_texts
-from kvmha.vms.domain.tpm_migration import advice as tpm_advice
-from kvmha.vms.format_image import Image
-from kvmha.vms.install import system_by_hand as by_hand
-from kvmha.vms.install.desired import task_changes
-from kvmha.vms.install.system import refuse_second
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Disk
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.system_lock import unless_busy
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import INSTALLATION
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.storage import Filesystem
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Disk
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.host import homes, host, room
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import (
+    claims,
+    desired_monitor,
+    folders,
+    images,
+    pending_adoption,
+    places,
+    vm_disks,
+)
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import (
+    desired_disks,
+    desired_hardware,
+    system_guard,
+    system_live,
+    system_named_files,
+    system_offers,
+    system_vlans,
+)
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import live as domain_live
+from kvmha.stack.vms.domain.identity import identified
+from kvmha.stack.vms.domain.system_contents import Minion, fill_disks, seed_texts
+from kvmha.stack.vms.domain.tpm_migration import advice as tpm_advice
+from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.install import by_hand
+from kvmha.stack.vms.install.desired import task_changes
+from kvmha.stack.vms.install.install import refuse_second
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import unless_busy
+from kvmha.stack.vms.snapshots import catalogues, layers
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import INSTALLATION
 
 _Planned = tuple[Plan, domain.Observed, tuple[domain_live.Step, ...]]
 
@@ -114,7 +118,7 @@ def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
     if Path(xml_path(cluster, vm)).exists():
         _refuse_two_homes(cluster, vm)
         return
-    system_pending.refuse(cluster, vm)
+    pending_adoption.refuse(cluster, vm)
     if catalogues.names(cluster, vm):
         raise Refused(
             f"{xml_path(cluster, vm)} is missing, and a new one would skip the snapshots",
@@ -178,7 +182,7 @@ def _locked(
     runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, todo: Plan
 ) -> AbstractContextManager[tasks.Task | None]:
     """Lock ``vm``; for an unattended installation as a task, which other jobs do not wait for."""
-    if not any(change.at.key == domain_disks.INSTALL for change in todo.changes):
+    if not any(change.at.key == desired_disks.INSTALL for change in todo.changes):
         return vm_disks.alone(cluster, vm)
     node = cluster.name_of_minion(minion.name)
     refuse_second(runner, cluster.folder_of(vm), node)
@@ -186,7 +190,7 @@ def _locked(
 
 
 def _is_deferred(minion: Minion, vm: Vm, observed: domain.Observed) -> bool:
-    is_due = domain_disks.installs(vm, observed.disks, files=bool(observed.images))
+    is_due = desired_disks.installs(vm, observed.disks, files=bool(observed.images))
     return is_due and vm.name in minion.deferred and observed.xml is None
 
 
@@ -211,10 +215,10 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
         plan = replace(plan, advice=(*plan.advice, lost))
     if plan and observed.mounted and (text := domain.desired_xml(cluster, vm, observed)):
         old = domain.stored_root(cluster, vm, observed)
-        new = guard.before_packages(domain_format.parse(text), old)
-        plan = replace(plan, advice=(*plan.advice, *guard.check_usb_ids(new, old)))
+        new = system_guard.before_packages(domain_format.parse(text), old)
+        plan = replace(plan, advice=(*plan.advice, *system_guard.check_usb_ids(new, old)))
         _require_startable(runner, minion, cluster, vm, new, old=old)
-    for disk in domain_disks.file_disks(vm) if observed.mounted else ():
+    for disk in desired_disks.file_disks(vm) if observed.mounted else ():
         if disk.file not in observed.images:  # it is thin; a source is measured once it is fetched
             room.require([(disk_sources.path_of(cluster, vm, disk), 0)], f"a new disk of {vm.name}")
     here = (plan or live) and observed.xml is not None and _runs_here(runner, vm)
@@ -243,10 +247,13 @@ def _require_startable(
     system_vlans.require(runner, cluster, vm, minion.name, new)
     node = cluster.name_of_minion(minion.name)
     if old is not None:
-        named_files.require(cluster, vm, node, new, old)
+        system_named_files.require(cluster, vm, node, new, old)
     if node in vm.avoid:
-        new, old = guard.for_any_qemu(new), None if old is None else guard.for_any_qemu(old)
-    guard.require_accepted(Libvirt(runner), new, old)
+        new, old = (
+            system_guard.for_any_qemu(new),
+            None if old is None else system_guard.for_any_qemu(old),
+        )
+    system_guard.require_accepted(Libvirt(runner), new, old)
 
 
 def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> domain.Observed:
@@ -254,7 +261,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
     if kind != filesystem.type:
         return domain.Observed()
     folder = cluster.folder_of(vm)
-    disk_images = {disk.file: _inspect(cluster, vm, disk) for disk in domain_disks.file_disks(vm)}
+    disk_images = {disk.file: _inspect(cluster, vm, disk) for disk in desired_disks.file_disks(vm)}
     return domain.Observed(
         mounted=kind,
         folder=Path(folder).is_dir(),
@@ -332,7 +339,7 @@ def _write_vm(
     if (text != observed.xml or observed.is_open) and not _is_deferred(minion, vm, observed):
         files.write(xml_path(cluster, vm), text, mode=0o600)
     if inserts:
-        vm_disks.note_install(cluster, vm, domain_disks.FINISHED)
+        vm_disks.note_install(cluster, vm, desired_disks.FINISHED)
     if desired_monitor.changes(cluster, vm, observed.monitor):
         files.write(
             desired_monitor.path(cluster, vm), desired_monitor.script(cluster, vm), mode=0o755

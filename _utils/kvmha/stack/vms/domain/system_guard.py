@@ -7,11 +7,11 @@ import re
 from contextlib import suppress
 
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
-from kvmha.vms.domain import hardware
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware.desired_xml import EMULATED, features
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.libvirt.system_dry_run import refusal
+from kvmha.stack.vms.domain import hardware
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware.desired_xml import EMULATED, features
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.dry_run import refusal
 
 _IN_PILLAR = "correct the VM in the pillar; see docs/how-to/domains.md#if-libvirt-refuses-a-change"
 _USB_IDS = "devices/hostdev[@type='usb']/source/*[self::vendor or self::product]/@id"

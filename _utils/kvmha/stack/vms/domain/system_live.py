@@ -13,17 +13,16 @@ from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.storage import system_answers as answers
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_places as places
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import system_vlans as vlans
-from kvmha.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, Step, live, record
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import is_blocked
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import places, vm_disks
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import system_vlans
+from kvmha.stack.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, Step, live, record
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import is_blocked
 
 RELEASE_SECONDS = 30  # for a guest to give up a device
 WRITE_SECONDS = 120  # for the highstate of another node to write a VM's XML
@@ -81,7 +80,7 @@ def apply(
     done, errors = [], []
     for vm, todo in planned:
         try:
-            vlans.require(runner, cluster, vm, minion)
+            system_vlans.require(runner, cluster, vm, minion)
             done.append(_apply(libvirt, cluster, vm, todo, minion))
         except KvmhaError as error:
             errors.append(f"cannot change the running VM {vm.name}: {error}")

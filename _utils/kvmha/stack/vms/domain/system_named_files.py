@@ -6,15 +6,15 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.core.errors import Refused
-from kvmha.disks.sources import path_of
-from kvmha.host import system as host
-from kvmha.resources.overlay import flatten
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import pool_volumes
-from kvmha.vms.domain.desired_disks import seed_path, seed_texts
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.needs import needs
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.volumes import pool_volumes
+from kvmha.stack.disks.disk_sources import path_of
+from kvmha.stack.host import host
+from kvmha.stack.resources.overlay import flatten
+from kvmha.stack.vms.domain.desired_disks import seed_path, seed_texts
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.needs import needs
 
 
 def require(spec: ClusterSpec, vm: Vm, node: str, new: Element, old: Element) -> None:

@@ -12,16 +12,16 @@ from pathlib import Path
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_answers as answers
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.domain import hardware
-from kvmha.vms.domain.hardware import Offer, Offers, Swtpm
-from kvmha.vms.firmware.system import swtpm_id
-from kvmha.vms.libvirt.migration_blockers import shared_tpm, version_in
-from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain import hardware
+from kvmha.stack.vms.domain.hardware import Offer, Offers, Swtpm
+from kvmha.stack.vms.firmware.firmware import swtpm_id
+from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.migration_blockers import shared_tpm, version_in
 
 _TIMEOUT = 120.0  # seconds; libvirt starts QEMU to answer the first time
 

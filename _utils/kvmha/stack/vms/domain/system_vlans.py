@@ -14,11 +14,11 @@ from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.desired import build
-from kvmha.vms.domain.format import Element
-from kvmha.vms.libvirt.schema_networks import BRIDGE
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.vms.networks import BRIDGE
+from kvmha.stack.vms.domain.desired import build
+from kvmha.stack.vms.domain.format import Element
 
 NET = Path("/sys/class/net")
 _TAGS_SINCE = 11  # the first libvirt that tags on a Linux bridge

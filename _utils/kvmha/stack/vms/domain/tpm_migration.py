@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.hardware import Offers, recorded
-from kvmha.vms.libvirt import migration_default
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.hardware import Offers, recorded
+from kvmha.stack.vms.libvirt import migration_default
 
 HOW_TO = "docs/how-to/uefi-and-tpm.md#migrate-live"
 _MIGRATES = "migrates"

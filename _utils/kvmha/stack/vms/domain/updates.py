@@ -13,11 +13,11 @@ from typing import NamedTuple
 from lxml import etree
 
 from kvmha.core.xml_text import select
-from kvmha.vms.cdrom.desired import drive_of, medium_in
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_disks import SEED
-from kvmha.vms.domain.format import Element
-from kvmha.vms.domain.merge import merge, owned
+from kvmha.stack.vms.cdrom.desired import drive_of, medium_in
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_disks import SEED
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.domain.merge import merge, owned
 
 PARTS = ("source", "vlan", "virtualport")  # that an update replaces
 _DRIVE = "self::disk[@device='cdrom'][@type='file']"

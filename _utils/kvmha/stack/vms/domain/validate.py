@@ -7,12 +7,12 @@ from collections.abc import Iterator
 
 from kvmha.core import values, xml_text
 from kvmha.core.errors import KvmhaError, Problem
-from kvmha.schema.fields import values_in
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import repeated
-from kvmha.spec.rules import rule
-from kvmha.vms.domain.schema import Domain
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.domain import Domain
+from kvmha.model.rule_helpers import repeated
+from kvmha.model.rules import rule
+from kvmha.model.schema.fields import values_in
+from kvmha.model.vms import Vm
 
 _RAW = ("*", "metadata/*")
 

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 
 from kvmha.core import values
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain.desired_hardware import WINDOWS
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware import desired_xml
-from kvmha.vms.firmware.desired_xml import STORES, TPMS
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain.desired_hardware import WINDOWS
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware import desired_xml
+from kvmha.stack.vms.firmware.desired_xml import STORES, TPMS
 
 HOW_TO = "docs/how-to/uefi-and-tpm.md"
 

@@ -7,9 +7,9 @@ import uuid
 
 from lxml import etree
 
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain.format import Element, add
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain.format import Element, add
 
 # Where libvirt keeps them on each host.
 STORES = "/var/lib/libvirt/qemu/nvram"

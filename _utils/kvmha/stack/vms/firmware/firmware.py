@@ -13,21 +13,20 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.resources.agents.virtual_domain import SCRIPT
-from kvmha.spec import cluster
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_claims as claims
-from kvmha.vms import system_names as names
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.firmware import desired
-from kvmha.vms.firmware.desired_xml import STORES, TPMS, in_folder
-from kvmha.vms.libvirt import format_conf
-from kvmha.vms.libvirt.desired import QEMU_CONF
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_lock import is_blocked
-from kvmha.vms.system_places import read_xml
+from kvmha.model import cluster
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host
+from kvmha.stack.resources.agents.virtual_domain import SCRIPT
+from kvmha.stack.vms import claims, names
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.firmware import desired
+from kvmha.stack.vms.firmware.desired_xml import STORES, TPMS, in_folder
+from kvmha.stack.vms.libvirt import format_conf
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF
+from kvmha.stack.vms.lock import is_blocked
+from kvmha.stack.vms.places import read_xml
 
 _FIRMWARE = Path("/usr/share/qemu/firmware")
 _SWTPM_HOME = Path("/var/lib/swtpm-localca")  # its packages give this to the user that runs it

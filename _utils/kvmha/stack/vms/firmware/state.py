@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware.desired_xml import store_path
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware.desired_xml import store_path
 
 _TPM_STATE = re.compile(r"tpm/tpm(2|1\.2)/tpm[\w.-]*", re.ASCII)  # not swtpm's lock, nor its TMP*
 

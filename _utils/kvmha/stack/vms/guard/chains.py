@@ -12,11 +12,11 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.values import SECTOR
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.format_image import HEADER, Header, identify, qcow2_header
-from kvmha.vms.guard import system as guard
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.format_image import HEADER, Header, identify, qcow2_header
+from kvmha.stack.vms.guard import guard
 
 _DEFAULT_POOL = "/var/lib/libvirt/images"
 _PROTOCOL = re.compile(r"[^/]*:")  # as path_has_protocol in QEMU's block.c

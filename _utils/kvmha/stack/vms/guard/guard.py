@@ -20,8 +20,8 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, of_system
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.vms.guard import system_sandbox as sandbox
-from kvmha.vms.tasks.system import STALL_SECONDS
+from kvmha.stack.vms.guard import sandbox
+from kvmha.stack.vms.tasks.tasks import STALL_SECONDS
 
 # An image, in the options of QEMU's block layer. A filename may be a descriptor of ours.
 Options = Mapping[str, Any]

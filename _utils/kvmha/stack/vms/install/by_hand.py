@@ -6,17 +6,17 @@ from collections.abc import Callable
 
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_images as images
-from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.cdrom import system_boot as cdrom_boot
-from kvmha.vms.cdrom.places import is_within, mounts
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import Observed
-from kvmha.vms.domain.desired_disks import block_disks, installs, unwritten
-from kvmha.vms.install.system import copy_medium, require_medium
-from kvmha.vms.schema import Vm
-from kvmha.vms.system_suspension import LONGEST_SECONDS
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms import images
+from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.cdrom import desired as cdrom
+from kvmha.stack.vms.cdrom.places import is_within, mounts
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import Observed
+from kvmha.stack.vms.domain.desired_disks import block_disks, installs, unwritten
+from kvmha.stack.vms.install.install import copy_medium, require_medium
+from kvmha.stack.vms.suspension import LONGEST_SECONDS
 
 
 def copy_path(spec: ClusterSpec, vm: Vm) -> str:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.core.errors import KvmhaError
-from kvmha.disks import sources as disk_sources
-from kvmha.vms.cdrom.desired import DRIVE
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired_disks import INSTALL, SEED, add_medium
-from kvmha.vms.install.format_grub import Entry
-from kvmha.vms.schema import Vm
+from kvmha.model.vms import Vm
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.vms.cdrom.desired import DRIVE
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_disks import INSTALL, SEED, add_medium
+from kvmha.stack.vms.install.format_grub import Entry
 
 # YaST would start the new system by kexec, and the installer's domain would never end.
 _SUSE_ARGUMENTS = ("kexec_reboot=0", "textmode=1")

@@ -16,25 +16,23 @@ from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
-from kvmha.disks import sources as disk_sources
-from kvmha.disks import system_io as disk_io
-from kvmha.host import system_room as room
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.format_crm_mon import offline
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import QEMU_LOGS
-from kvmha.vms.firmware import system as firmware
-from kvmha.vms.guard import system as guard
-from kvmha.vms.install import desired, format_grub
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.schema import Vm
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import INSTALLATION, RUNNING
-from kvmha.vms.tasks.system import Cancelled, Task
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.disks import disk_io, disk_sources
+from kvmha.stack.host import room
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.format_crm_mon import offline
+from kvmha.stack.vms import images, vm_disks
+from kvmha.stack.vms.domain import desired_disks as domain_disks
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import QEMU_LOGS
+from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.guard import guard
+from kvmha.stack.vms.install import desired, format_grub
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import INSTALLATION, RUNNING
+from kvmha.stack.vms.tasks.tasks import Cancelled, Task
 
 _MEDIA = ("iso", "kernel", "initrd")
 _LINES = 8  # of the console, in an error

@@ -10,9 +10,9 @@ import logging
 from pathlib import Path
 
 from kvmha.core.wait import pause
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.leases.system_virtlockd import ACQUIRE, CREATE, RELEASE, Guest
-from kvmha.vms.libvirt import format_conf
+from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.leases.virtlockd import ACQUIRE, CREATE, RELEASE, Guest
+from kvmha.stack.vms.libvirt import format_conf
 
 log = logging.getLogger(__name__)
 

@@ -12,23 +12,20 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.host.system_homes import housed
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib.document import LEASE_TIES, parse
-from kvmha.resources import migration_time
-from kvmha.resources.parts import after
-from kvmha.resources.system_ties import tie, untie
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.leases import system_lockspace as lockspace
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt import desired, format_conf
-from kvmha.vms.libvirt import system as libvirt
-from kvmha.vms.libvirt import system_selinux as selinux
-from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.system_lock import refuse_busy, vm_locks
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.host import host
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import LEASE_TIES, parse
+from kvmha.stack.resources import migration_time
+from kvmha.stack.resources.parts import after
+from kvmha.stack.resources.system_ties import tie, untie
+from kvmha.stack.vms.leases import lockspace, virtlockd
+from kvmha.stack.vms.libvirt import configuration, desired, format_conf, selinux
+from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.lock import refuse_busy, vm_locks
 
 
 def plan_lockspace(spec: ClusterSpec) -> Plan:
@@ -101,7 +98,7 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
     with vm_locks(_folders_of_guests(spec), "a move of the disk leases"):
         text = files.read(desired.LOCKD_CONF) or ""
         files.write(desired.LOCKD_CONF, format_conf.edit(text, desired.lockd_settings(spec)))
-        libvirt.restart(runner, service)
+        configuration.restart(runner, service)
         Virsh(runner, SYSTEM).run("list", timeout=300)  # it has now told virtlockd of the folder
         virtlockd.retake(old, folder)
     with files.opened(folder / "lock", "append") as stream:

@@ -17,8 +17,8 @@ from uuid import UUID
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY
-from kvmha.host.system_processes import handles, link, name, processes
-from kvmha.vms.libvirt import system_rpc as rpc
+from kvmha.stack.host.processes import handles, link, name, processes
+from kvmha.stack.vms.libvirt import rpc
 
 RUN = Path("/run/libvirt")
 _PROGRAM = 0xEA7BEEF

@@ -1,4 +1,4 @@
-"""libvirt by its Python binding. ``system_client`` has the calls.
+"""libvirt by its Python binding. ``client`` has the calls.
 
 The binding is a C extension, built for one Python: it is imported when it is first asked for,
 and may not be there. A call that a stuck daemon does not answer cannot be broken off, so each
@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from kvmha.core.errors import CommandFailed
-from kvmha.vms.libvirt.system_virsh import HINT, failed
+from kvmha.stack.vms.libvirt.virsh import HINT, failed
 
 TIMEOUT = 60.0
 T = TypeVar("T")

@@ -10,13 +10,13 @@ from contextlib import suppress
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
-from kvmha.vms import system_stalls as stalls
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.libvirt import format_virsh
-from kvmha.vms.libvirt.format_virsh import Block
-from kvmha.vms.libvirt.system_client import SYSTEM
-from kvmha.vms.libvirt.system_virsh import Virsh
+from kvmha.stack.vms import stalls
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.libvirt import format_virsh
+from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.format_virsh import Block
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 OnBytes = Callable[[int, int], None]  # takes how many are done, and of how many
 _LONGEST_PAUSE = 2.0  # seconds between polls

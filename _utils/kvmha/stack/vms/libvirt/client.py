@@ -17,10 +17,10 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
-from kvmha.vms.domain.format import NAMESPACE
-from kvmha.vms.libvirt import format_virsh
-from kvmha.vms.libvirt.system_binding import Binding
-from kvmha.vms.libvirt.system_virsh import HINT, Virsh, last_error
+from kvmha.stack.vms.domain.format import NAMESPACE
+from kvmha.stack.vms.libvirt import format_virsh
+from kvmha.stack.vms.libvirt.binding import Binding
+from kvmha.stack.vms.libvirt.virsh import HINT, Virsh, last_error
 
 SYSTEM = "qemu:///system"
 PROOF = "proof@"  # begins the name of the domain that boots a backup, and of no VM
@@ -209,7 +209,7 @@ class Libvirt:
     def conversion_errors(self, xmls: Sequence[str]) -> list[str]:
         """Return the error of ``domxml-to-native`` for each domain, with one program.
 
-        Only a timeout is raised. The conversion has side effects: use ``system_dry_run``.
+        Only a timeout is raised. The conversion has side effects: use ``dry_run``.
         """
         try:
             if isinstance(self._does, Virsh) and len(xmls) > 1:

@@ -12,14 +12,13 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system_services as services
-from kvmha.pacemaker import system as pacemaker
-from kvmha.resources import migration_time
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import desired as libvirt_desired
-from kvmha.vms.libvirt import desired_shutdown, format_conf
-from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import services
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources import migration_time
+from kvmha.stack.vms.libvirt import desired as libvirt_desired
+from kvmha.stack.vms.libvirt import desired_shutdown, desired_tcp, format_conf
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 _SHOWN = "ActiveState,UnitFileState,ExecMainStartTimestampMonotonic"
 
@@ -34,12 +33,12 @@ class Host:
 
 def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
     """Return what libvirt is set to on this node, with one program."""
-    names = [f"{service}.service", libvirt_desired.VIRTLOCKD, libvirt_tcp.socket(service)]
+    names = [f"{service}.service", libvirt_desired.VIRTLOCKD, desired_tcp.socket(service)]
     daemon, locks, tcp = services.properties(runner, names, _SHOWN)
     began = _began(daemon)
-    conf = libvirt_tcp.conf_path(service)
+    conf = desired_tcp.conf_path(service)
     read = [libvirt_desired.QEMU_CONF, libvirt_desired.LOCKD_CONF]
-    read += [conf] if libvirt_tcp.daemon(service) == service else []
+    read += [conf] if desired_tcp.daemon(service) == service else []
     return libvirt_desired.Observed(
         qemu_conf=files.read(libvirt_desired.QEMU_CONF),
         lockd_conf=files.read(libvirt_desired.LOCKD_CONF),
@@ -49,9 +48,9 @@ def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
         virtlockd=_listens(locks),
         autostart=_names(libvirt_desired.AUTOSTART),
         running=_names(libvirt_desired.RUNNING),
-        tcp=libvirt_tcp.Observed(
+        tcp=desired_tcp.Observed(
             conf=files.read(conf),
-            drop_in=files.read(libvirt_tcp.drop_in_path(service)),
+            drop_in=files.read(desired_tcp.drop_in_path(service)),
             listens=_listens(tcp),
         ),
     )
@@ -70,15 +69,15 @@ def apply_host(
         pacemaker.settle(runner, migration_time.to_settle(spec))
     service, minion = host.service, host.minion
     addresses = {change.address for change in todo.changes}
-    drop_in = libvirt_tcp.drop_in(spec, minion)
-    moved = f"file:{libvirt_tcp.drop_in_path(service)}" in addresses
+    drop_in = desired_tcp.drop_in(spec, minion)
+    moved = f"file:{desired_tcp.drop_in_path(service)}" in addresses
     if moved and drop_in is None:
         # While the drop-in is there: without it the socket would listen everywhere.
-        runner.run(["systemctl", "disable", "--now", libvirt_tcp.socket(service)], timeout=120)
+        runner.run(["systemctl", "disable", "--now", desired_tcp.socket(service)], timeout=120)
     if observed.running and f"file:{desired_shutdown.ORDER}" in addresses:
         runner.run(["systemctl", "start", desired_shutdown.GUESTS], ok=None)
     units = libvirt_desired.drop_ins(spec, service)
-    _write_units(runner, units | {libvirt_tcp.drop_in_path(service): drop_in}, addresses)
+    _write_units(runner, units | {desired_tcp.drop_in_path(service): drop_in}, addresses)
     for address in sorted(addresses):
         if address.startswith("domain:"):
             Libvirt(runner).set_autostart(address.split(":")[1], False)
@@ -87,10 +86,10 @@ def apply_host(
     written = _write_files(spec, service, observed, minion)
     if f"service:{libvirt_desired.VIRTLOCKD}" in addresses:
         runner.run(["systemctl", "enable", "--now", libvirt_desired.VIRTLOCKD], timeout=120)
-    if f"service:{libvirt_tcp.socket(service)}" in addresses:
+    if f"service:{desired_tcp.socket(service)}" in addresses:
         _listen(runner, service)
-    elif moved and libvirt_tcp.daemon(service) != service:
-        runner.run(["systemctl", "try-restart", f"{libvirt_tcp.daemon(service)}.service"])
+    elif moved and desired_tcp.daemon(service) != service:
+        runner.run(["systemctl", "try-restart", f"{desired_tcp.daemon(service)}.service"])
     if observed.active and (written or moved or observed.stale):
         restart(runner, service)
 
@@ -128,12 +127,12 @@ def _write_files(
     spec: ClusterSpec, service: str, observed: libvirt_desired.Observed, minion: str
 ) -> bool:
     """Write the daemon's files that are not in the desired state; tell whether there was one."""
-    tcp = libvirt_tcp.settings(spec, minion, observed.tcp)
+    tcp = desired_tcp.settings(spec, minion, observed.tcp)
     listening = observed.tcp.conf or ""
     desired = {
         libvirt_desired.LOCKD_CONF: libvirt_desired.desired_lockd_conf(spec, observed),
         libvirt_desired.QEMU_CONF: libvirt_desired.desired_qemu_conf(spec, observed, minion),
-        libvirt_tcp.conf_path(service): (
+        desired_tcp.conf_path(service): (
             format_conf.edit(listening, tcp) if format_conf.diff(listening, tcp) else None
         ),
     }
@@ -149,7 +148,7 @@ def _listen(runner: Runner, service: str) -> None:
     Whoever asks libvirt anything meanwhile, as the cluster's monitors do, has it started again,
     and systemd then refuses: so this is tried again.
     """
-    unit, daemon = libvirt_tcp.socket(service), libvirt_tcp.daemon(service)
+    unit, daemon = desired_tcp.socket(service), desired_tcp.daemon(service)
 
     def refused() -> str:
         try:

@@ -11,9 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.host import platforms
-from kvmha.host import system_services as services
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import platforms, services
 
 UNITS = (Path("/usr/lib/systemd/system"), Path("/lib/systemd/system"))
 _OTHER = {"libvirtd": "virtqemud", "virtqemud": "libvirtd"}

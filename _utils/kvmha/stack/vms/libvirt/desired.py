@@ -7,10 +7,9 @@ from dataclasses import dataclass, field, replace
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.libvirt import desired_restarts, desired_shutdown, format_conf
-from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.vms.libvirt import desired_restarts, desired_shutdown, desired_tcp, format_conf
 
 QEMU_CONF = "/etc/libvirt/qemu.conf"
 LOCKD_CONF = "/etc/libvirt/qemu-lockd.conf"
@@ -39,7 +38,7 @@ class Observed:
     virtlockd: bool = False
     autostart: Sequence[str] = ()
     running: Sequence[str] = ()
-    tcp: libvirt_tcp.Observed = libvirt_tcp.Observed()  # noqa: RUF009 - frozen
+    tcp: desired_tcp.Observed = desired_tcp.Observed()  # noqa: RUF009 - frozen
 
 
 def settings(spec: ClusterSpec, minion: str) -> _Settings:
@@ -120,7 +119,7 @@ def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") 
         for name in observed.autostart
         if name in ours
     ]
-    tcp, notes = libvirt_tcp.changes(spec, service, minion, observed.tcp)
+    tcp, notes = desired_tcp.changes(spec, service, minion, observed.tcp)
     changes += tcp
     if observed.stale and not any(map(_rereads, changes)):
         reason = "restart to load the current qemu.conf; VMs keep running"

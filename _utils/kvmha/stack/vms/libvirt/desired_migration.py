@@ -13,8 +13,8 @@ from kvmha.core import marked_block
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.libvirt import format_openssh as openssh
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vms.libvirt import format_openssh
 
 KEY = "kvmha_migration"  # below ~/.ssh of root
 KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
@@ -67,8 +67,8 @@ def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
     by_node = {}
     for node, entry in entries.items():
         try:
-            keys = tuple(openssh.public_key(str(key)) for key in entry.get("host_keys", ()))
-            by_node[node] = Identity(openssh.public_key(str(entry.get("key", ""))), keys)
+            keys = tuple(format_openssh.public_key(str(key)) for key in entry.get("host_keys", ()))
+            by_node[node] = Identity(format_openssh.public_key(str(entry.get("key", ""))), keys)
         except (KvmhaError, AttributeError) as error:
             raise KvmhaError(
                 f"kvmha_ssh of {node}: {getattr(error, 'message', 'expected a mapping')}",
@@ -91,14 +91,16 @@ def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -
     return DesiredTrust(
         key=True,
         keeps=not known,
-        config=tuple(openssh.identity([peer.name for peer in peers], f"~/.ssh/{KEY}")),
+        config=tuple(format_openssh.identity([peer.name for peer in peers], f"~/.ssh/{KEY}")),
         authorized={
-            peer.name: openssh.authorized(known[peer.name].key, peer.links, f"kvmha-{peer.name}")
+            peer.name: format_openssh.authorized(
+                known[peer.name].key, peer.links, f"kvmha-{peer.name}"
+            )
             for peer in known_peers
         },
         known={
             peer.name: tuple(
-                openssh.known_host([peer.name, *peer.links], key)
+                format_openssh.known_host([peer.name, *peer.links], key)
                 for key in known[peer.name].host_keys
             )
             for peer in known_peers
@@ -134,7 +136,7 @@ def sent(address: str, old: Identity | None, new: Identity | None) -> tuple[Chan
 
 
 def _describe_key(identity: Identity | None) -> str | None:
-    return openssh.fingerprint(identity.key) if identity else None
+    return format_openssh.fingerprint(identity.key) if identity else None
 
 
 def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | None, list[str]]]:
@@ -146,7 +148,7 @@ def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | No
             marked_block.lines_of(text or "") or []
             for text in (observed.authorized, observed.known)
         )
-        authorized = [openssh.without_shell(line) for line in authorized]
+        authorized = [format_openssh.without_shell(line) for line in authorized]
     return [
         ("config", observed.config, list(desired.config)),
         ("authorized_keys", observed.authorized, authorized),
@@ -164,7 +166,7 @@ def _describe_line(line: str) -> str:
     for at, part in enumerate(parts[:-1]):
         if part.startswith(("ssh-", "ecdsa-")):
             try:
-                shown = openssh.fingerprint(" ".join(parts[at : at + 2]))
+                shown = format_openssh.fingerprint(" ".join(parts[at : at + 2]))
             except ValueError:
                 break
             return " ".join([*parts[:at], shown, *parts[at + 2 :]])

@@ -11,12 +11,12 @@ from kvmha.core import consent, values
 from kvmha.core.errors import InvalidInput, Problem, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, differences
 from kvmha.core.secrets import fingerprint
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.iscsi.schema import portal
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.libvirt import format_objects
-from kvmha.vms.libvirt.schema_networks import OWN_BRIDGE, Network
-from kvmha.vms.libvirt.schema_pools import DIR, ISCSI, LOGICAL, Pool, PoolVolume
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage.iscsi import portal
+from kvmha.model.vms.networks import OWN_BRIDGE, Network
+from kvmha.model.vms.pools import DIR, ISCSI, LOGICAL, Pool, PoolVolume
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.libvirt import format_objects
 
 _Named = TypeVar("_Named", Network, Pool, PoolVolume)
 UNKNOWN = "libvirt is not responding yet, so its networks and pools are unknown"

@@ -12,9 +12,9 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.libvirt.desired import lockspace
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.vms.libvirt.desired import lockspace
 
 HOW_TO = "docs/how-to/selinux.md"
 # For ``Types``: images, leases and logs.

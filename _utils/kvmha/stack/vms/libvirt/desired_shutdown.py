@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvmha.core.typed_values import duration_of
-from kvmha.resources import migration_time
-from kvmha.spec.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.resources import migration_time
 
 # libvirt orders each QEMU's scope before this target, which counts only while it is active.
 GUESTS = "virt-guest-shutdown.target"

@@ -9,8 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from kvmha.core.plan import Action, Change, Disruption
-from kvmha.spec.cluster import ClusterSpec, Node
-from kvmha.vms.libvirt import format_conf
+from kvmha.model.cluster import ClusterSpec, Node
+from kvmha.stack.vms.libvirt import format_conf
 
 PORT = 16509
 

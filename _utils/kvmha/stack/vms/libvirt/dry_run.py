@@ -16,8 +16,8 @@ from lxml.builder import E
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import once
 from kvmha.core.xml_text import text_of
-from kvmha.vms.domain.format import Element
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 _NOWHERE = "6b766d68-6100-4000-8000-000000000000"  # valid for a pool, a network and a secret
 # libvirt may look these up before it comes to our disk.

@@ -15,7 +15,7 @@ from lxml import etree
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
-from kvmha.vms.domain.format import add
+from kvmha.stack.vms.domain.format import add
 
 Element: TypeAlias = Any  # lxml brings no types
 Settings: TypeAlias = Mapping[str, "str | None"]  # None: must not be there

@@ -9,9 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
-from kvmha.resources.rules.objects import Objects
-from kvmha.spec.cluster import ClusterSpec, Node
-from kvmha.vms.libvirt.system_client import SYSTEM
+from kvmha.model.cluster import ClusterSpec, Node
+from kvmha.stack.resources.rules.objects import Objects
+from kvmha.stack.vms.libvirt.client import SYSTEM
 
 _FIRST_PORT = 49152  # libvirt's own (qemu.conf, migration_port_min)
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"

@@ -9,13 +9,13 @@ from dataclasses import replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.resources.overlay import flatten
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.volumes import lookup
-from kvmha.vms.domain.desired_xml import encode
-from kvmha.vms.libvirt import migration_blockers
-from kvmha.vms.libvirt.schema_migration import AGENT_USER
-from kvmha.vms.schema import Vm
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.model.vms.migration import AGENT_USER
+from kvmha.model.volumes import lookup
+from kvmha.stack.resources.overlay import flatten
+from kvmha.stack.vms.domain.desired_xml import encode
+from kvmha.stack.vms.libvirt import migration_blockers
 
 _WRITABLE = "devices/disk[not(readonly or @device='cdrom')]"
 _PLAIN_TPM = "backend[@type='emulator'][not(source or encryption)]"

@@ -8,14 +8,14 @@ from functools import partial
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
 from kvmha.core.names import vm_resource
-from kvmha.host import system as host
-from kvmha.host.system_homes import wanted
-from kvmha.pacemaker.cib import document as cib
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import tpm_migration
-from kvmha.vms.libvirt import system_selinux as selinux
-from kvmha.vms.libvirt.migration_default import has_fixed_label, needs_label
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import host
+from kvmha.stack.host.homes import wanted
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import tpm_migration
+from kvmha.stack.vms.libvirt import selinux
+from kvmha.stack.vms.libvirt.migration_default import has_fixed_label, needs_label
 
 _LOOK_SECONDS = 10.0
 _SETTING = "string(//primitive[@id=$id]/meta_attributes/nvpair[@name='allow-migrate']/@value)"

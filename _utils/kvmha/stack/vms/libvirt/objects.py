@@ -11,16 +11,14 @@ from typing import Any
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_openers as openers
-from kvmha.host import system_services as services
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt import desired_objects, format_objects
-from kvmha.vms.libvirt import system_daemons as daemons
-from kvmha.vms.libvirt.desired_objects import DesiredObject, Observed
-from kvmha.vms.libvirt.schema_pools import Pool, PoolVolume
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms.pools import Pool, PoolVolume
+from kvmha.stack.disks import blockdev, openers
+from kvmha.stack.host import services
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt import daemons, desired_objects, format_objects
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.desired_objects import DesiredObject, Observed
 
 Wake = Callable[[], None]
 

@@ -9,9 +9,8 @@ from kvmha.core import files, marked_block
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.vms.libvirt import desired_migration
-from kvmha.vms.libvirt import format_openssh as openssh
-from kvmha.vms.libvirt.desired_migration import DesiredTrust, Identity, Observed
+from kvmha.stack.vms.libvirt import desired_migration, format_openssh
+from kvmha.stack.vms.libvirt.desired_migration import DesiredTrust, Identity, Observed
 
 HOST_KEYS = "/etc/ssh"
 
@@ -51,10 +50,10 @@ class Ssh:
         known = []
         for path in hosts:
             try:
-                known.append(openssh.public_key(files.read(path) or ""))
+                known.append(format_openssh.public_key(files.read(path) or ""))
             except KvmhaError:  # DSA, certificates: nobody needs them
                 continue
-        return Identity(openssh.public_key(text), tuple(known))
+        return Identity(format_openssh.public_key(text), tuple(known))
 
     def apply(self, desired: DesiredTrust, observed: Observed, todo: Plan) -> None:
         """Do what ``migration_access.plan`` found."""

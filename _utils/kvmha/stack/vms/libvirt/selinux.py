@@ -16,14 +16,14 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.storage import system_answers as answers
-from kvmha.storage.schema import Filesystem
-from kvmha.vms.domain.format import Element
-from kvmha.vms.libvirt import desired_selinux as desired
-from kvmha.vms.libvirt.desired import lockspace
-from kvmha.vms.libvirt.desired_selinux import Types, Wrong
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.stack.host import host
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.libvirt import desired_selinux
+from kvmha.stack.vms.libvirt.desired import lockspace
+from kvmha.stack.vms.libvirt.desired_selinux import Types, Wrong
 
 ENFORCE = Path("/sys/fs/selinux/enforce")
 _TOOLS = "install policycoreutils, which brings SELinux's tools"
@@ -48,8 +48,10 @@ def plan_policy(runner: Runner, spec: ClusterSpec) -> Plan:
     if types is None:
         return Plan()
     mounts = _mounts(spec)
-    module = desired.plan_module(desired.module(types, mounts)[0], _installed(runner), mounts)
-    points = (desired.mount_point(mount, types) for mount in _idle_points(spec, types))
+    module = desired_selinux.plan_module(
+        desired_selinux.module(types, mounts)[0], _installed(runner), mounts
+    )
+    points = (desired_selinux.mount_point(mount, types) for mount in _idle_points(spec, types))
     return Plan((*module.changes, *points))
 
 
@@ -58,13 +60,13 @@ def apply_policy(runner: Runner, spec: ClusterSpec) -> None:
     types = _types(runner, spec)
     if types is None:
         return
-    (name, text), installed = desired.module(types, _mounts(spec)), _installed(runner)
+    (name, text), installed = desired_selinux.module(types, _mounts(spec)), _installed(runner)
     if installed != [name]:
         with tempfile.TemporaryDirectory() as folder:
             files.write(f"{folder}/{name}.cil", text)
             former = [f"--remove={other}" for other in installed if other != name]
             argv = ["semodule", *former, f"--install={folder}/{name}.cil"]
-            runner.run(argv, timeout=900, hint=f"see {desired.HOW_TO}")
+            runner.run(argv, timeout=900, hint=f"see {desired_selinux.HOW_TO}")
     for mount, wrong in _idle_points(spec, types).items():
         files.make_folder(mount)
         _correct(types, mount, wrong)
@@ -79,11 +81,11 @@ def plan_labels(runner: Runner, spec: ClusterSpec) -> Plan:
     if types is None:
         return Plan()
     wrong = _wrong_labels(spec, types)
-    changes = [desired.labelling(mount, listed) for mount, listed in wrong.items()]
-    shared = (item.mount for item in desired.filesystems(spec) if item.is_shared)
+    changes = [desired_selinux.labelling(mount, listed) for mount, listed in wrong.items()]
+    shared = (item.mount for item in desired_selinux.filesystems(spec) if item.is_shared)
     awaited = [mount for mount in shared if not host.type_at(mount)]
-    if awaited and desired.module(types, _mounts(spec))[0] not in _installed(runner):
-        changes += map(desired.labelling, awaited)
+    if awaited and desired_selinux.module(types, _mounts(spec))[0] not in _installed(runner):
+        changes += map(desired_selinux.labelling, awaited)
     return Plan(tuple(changes))
 
 
@@ -98,7 +100,7 @@ def mislabelled(runner: Runner, spec: ClusterSpec) -> dict[str, str]:
     """Return mount point -> the wrong labels on it, where SELinux enforces them."""
     types = _types(runner, spec) if is_enforcing() else None
     wrong = _wrong_labels(spec, types) if types else {}
-    return {mount: desired.summary(listed) for mount, listed in wrong.items()}
+    return {mount: desired_selinux.summary(listed) for mount, listed in wrong.items()}
 
 
 def migration_blockers(root: Element) -> Iterator[str]:
@@ -116,7 +118,7 @@ def migration_blockers(root: Element) -> Iterator[str]:
         if is_used and mounted["type"] == "gfs2" and not host.has_one_label(mount):
             yield (
                 f"its dynamic SELinux label would take its files in {mount} from it (hint: give it "
-                f"a static label and restart it, see {desired.HOW_TO}#live-migration-on-gfs2)"
+                f"a static label and restart it, see {desired_selinux.HOW_TO}#live-migration-on-gfs2)"
             )
 
 
@@ -132,19 +134,21 @@ def _types(runner: Runner, spec: ClusterSpec) -> Types | None:
     if not is_enabled() or "libvirt" in spec.as_found or not (mounts := _mounts(spec)):
         return None
     above = sorted({str(folder) for mount in mounts for folder in Path(mount).parents})
-    argv = ["matchpathcon", "-n", "-m", "dir", *desired.MODELS, *above]
-    images, leases, logs, *rest = map(desired.type_of, runner.run(argv, hint=_TOOLS).stdout.split())
+    argv = ["matchpathcon", "-n", "-m", "dir", *desired_selinux.MODELS, *above]
+    images, leases, logs, *rest = map(
+        desired_selinux.type_of, runner.run(argv, hint=_TOOLS).stdout.split()
+    )
     types = Types(images, leases, logs, tuple(sorted(set(rest) - {images})))
     return types if types.knows_libvirt else None
 
 
 def _mounts(spec: ClusterSpec) -> list[str]:
-    return [filesystem.mount for filesystem in desired.filesystems(spec)]
+    return [filesystem.mount for filesystem in desired_selinux.filesystems(spec)]
 
 
 def _installed(runner: Runner) -> list[str]:
     listed = runner.run(["semodule", "--list-modules"], timeout=300, hint=_TOOLS).stdout
-    return sorted(filter(desired.MODULE.fullmatch, listed.split()))
+    return sorted(filter(desired_selinux.MODULE.fullmatch, listed.split()))
 
 
 def _idle_points(spec: ClusterSpec, types: Types) -> dict[str, list[Wrong]]:
@@ -159,7 +163,7 @@ def _idle_points(spec: ClusterSpec, types: Types) -> dict[str, list[Wrong]]:
 
 def _wrong_labels(spec: ClusterSpec, types: Types) -> dict[str, list[Wrong]]:
     wrong = {}
-    for filesystem in desired.filesystems(spec):
+    for filesystem in desired_selinux.filesystems(spec):
         mount = filesystem.mount
         if host.type_at(mount) == filesystem.type and not host.has_one_label(mount):
             answers.before_reading(spec, filesystem)
@@ -171,7 +175,7 @@ def _paths(spec: ClusterSpec, filesystem: Filesystem) -> Iterator[str]:
     """Yield libvirt's files on ``filesystem``, and the folders above them. Follows no link."""
     mount = Path(filesystem.mount)
     yield str(mount)
-    for top in desired.folders(spec, filesystem):
+    for top in desired_selinux.folders(spec, filesystem):
         if os.path.realpath(top) != top:
             continue
         yield from (str(path) for path in (Path(top), *Path(top).parents) if mount in path.parents)
@@ -182,7 +186,7 @@ def _paths(spec: ClusterSpec, filesystem: Filesystem) -> Iterator[str]:
 def _judge(types: Types, mount: str, paths: list[str]) -> Iterator[Wrong]:
     for path in paths:
         with suppress(FileNotFoundError):
-            if wrong := desired.judged(types, mount, path, files.label(path)):
+            if wrong := desired_selinux.judged(types, mount, path, files.label(path)):
                 yield wrong
 
 
@@ -190,9 +194,9 @@ def _correct(types: Types, mount: str, wrong: list[Wrong]) -> None:
     """Judge each path again just before it is labelled: a VM may have started since."""
     for item in _judge(types, mount, [item.path for item in wrong]):
         try:
-            files.set_label(item.path, desired.label_of(item.wanted))
+            files.set_label(item.path, desired_selinux.label_of(item.wanted))
         except OSError as error:
             if error.errno != errno.ENOENT:
                 text = f"cannot label {item.path} as {item.wanted}: {error.strerror}"
-                hint = f"check that the filesystem has extended attributes; see {desired.HOW_TO}"
+                hint = f"check that the filesystem has extended attributes; see {desired_selinux.HOW_TO}"
                 raise KvmhaError(text, hint=hint) from None

@@ -7,12 +7,12 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 from typing import Any
 
 from kvmha.core.errors import Problem
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rule_helpers import known, repeated, repeated_in
-from kvmha.spec.rules import rule
-from kvmha.storage.iscsi.schema import portal
-from kvmha.vms.libvirt.schema_networks import BRIDGE, DIRECT, ISOLATED, NAT, ROUTE, Network
-from kvmha.vms.libvirt.schema_pools import DIR, ISCSI, LOGICAL, Pool
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rule_helpers import known, repeated, repeated_in
+from kvmha.model.rules import rule
+from kvmha.model.storage.iscsi import portal
+from kvmha.model.vms.networks import BRIDGE, DIRECT, ISOLATED, NAT, ROUTE, Network
+from kvmha.model.vms.pools import DIR, ISCSI, LOGICAL, Pool
 
 _NETWORKS, _POOLS = "libvirt.networks", "libvirt.pools"
 _OWN = ("bridge", "dev", "address", "dhcp_start", "dhcp_end")

@@ -8,11 +8,11 @@ from lxml import etree
 
 from kvmha.core import values
 from kvmha.core.errors import KvmhaError, Problem
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.spec.rules import rule
-from kvmha.vms.domain.desired_xml import encode
-from kvmha.vms.libvirt import migration_blockers
-from kvmha.vms.libvirt.schema_migration import AGENT_USER
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.rules import rule
+from kvmha.model.vms.migration import AGENT_USER
+from kvmha.stack.vms.domain.desired_xml import encode
+from kvmha.stack.vms.libvirt import migration_blockers
 
 # Parameters of the agent that have a word of their own, and the word.
 _WORDS = {

@@ -1,4 +1,4 @@
-"""libvirt by ``virsh``: one program a question. ``system_client`` has the commands.
+"""libvirt by ``virsh``: one program a question. ``client`` has the commands.
 
 Only output that is made for programs is read (``--raw``, ``--name``, XML), and the list of volumes,
 which has no such form.

@@ -17,8 +17,8 @@ from uuid import UUID
 
 from kvmha.core import files, xml_text
 from kvmha.core.runner import Runner
-from kvmha.host.system_processes import handles, link, name, processes
-from kvmha.vms.libvirt import system_rpc as rpc
+from kvmha.stack.host.processes import handles, link, name, processes
+from kvmha.stack.vms.libvirt import rpc
 
 _PROGRAM, _OPEN_LOG = 0x87539319, 1
 _SECONDS = 10

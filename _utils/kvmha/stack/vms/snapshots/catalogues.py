@@ -8,12 +8,12 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.memo import once_per_look
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import overlays
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots.format_catalogue import Catalogue, Usage
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.snapshots.format_catalogue import Catalogue, Usage
 
 _SECTOR = 512  # the unit of st_blocks
 

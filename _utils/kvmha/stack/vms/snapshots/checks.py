@@ -10,16 +10,16 @@ from pathlib import Path
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY, restart_command
 from kvmha.core.values import MIB
-from kvmha.host import system_room as room
-from kvmha.spec.rule_helpers import known
-from kvmha.vms import system_move as moves
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.snapshots.format_catalogue import Begun, Saved
-from kvmha.vms.snapshots.system_guest import refuse_foreign_leases
-from kvmha.vms.snapshots.system_layers import Layer
-from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.model.rule_helpers import known
+from kvmha.stack.host import room
+from kvmha.stack.vms import moves
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.guard import chains
+from kvmha.stack.vms.snapshots.format_catalogue import Begun, Saved
+from kvmha.stack.vms.snapshots.guest import refuse_foreign_leases
+from kvmha.stack.vms.snapshots.layers import Layer
+from kvmha.stack.vms.snapshots.machine import Machine
 
 _NEW_OVERLAY = 2 * MIB  # with the records beside it; OCFS2 allocates up to 1 MiB at a time
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_.-]{0,63}")

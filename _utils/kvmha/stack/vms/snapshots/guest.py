@@ -21,15 +21,15 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.vms import system_stalls as stalls
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.libvirt import format_conf
-from kvmha.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, uses_virtlockd
-from kvmha.vms.libvirt.system_blocks import Blocks, OnBytes
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.system_freeze import Freeze, Freezer
+from kvmha.stack.vms import stalls
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.freezes import Freeze, Freezer
+from kvmha.stack.vms.libvirt import format_conf
+from kvmha.stack.vms.libvirt.blocks import Blocks, OnBytes
+from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, uses_virtlockd
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 _PIVOT_SECONDS = 600
 

@@ -10,11 +10,10 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.guard import system as guard
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.system_images import OnProgress
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.guard import chains, guard
+from kvmha.stack.vms.images import OnProgress
 
 
 @dataclass(frozen=True)

@@ -7,7 +7,7 @@ from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
-from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Usage
+from kvmha.stack.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Usage
 
 OLD_SECONDS = 3 * 86_400
 LARGE_SHARE = 0.25  # of the size of the VM's disks

@@ -10,21 +10,20 @@ from kvmha.core.errors import Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import retries
-from kvmha.spec.cluster import ClusterSpec, xml_path
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.firmware.desired_xml import store_path
-from kvmha.vms.firmware.system_state import FirmwareState
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.snapshots.format_catalogue import Catalogue
-from kvmha.vms.snapshots.system_guest import Guest
-from kvmha.vms.tasks.system import Task
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import retries
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.firmware.desired_xml import store_path
+from kvmha.stack.vms.firmware.state import FirmwareState
+from kvmha.stack.vms.snapshots import catalogues, layers
+from kvmha.stack.vms.snapshots.format_catalogue import Catalogue
+from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.tasks.tasks import Task
 
 _ROLE = "configuration//primitive[@id=$id]/meta_attributes/nvpair[@name='target-role']/@value"
 _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"

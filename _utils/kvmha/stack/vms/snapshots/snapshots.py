@@ -15,22 +15,26 @@ from functools import partial
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.spec.cluster import ClusterSpec
-from kvmha.vms import system_freeze as freezes
-from kvmha.vms.cdrom import system_boot as cdrom_boot
-from kvmha.vms.domain import generation, overlays
-from kvmha.vms.domain.format import Element
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.libvirt.system_blocks import OnBytes
-from kvmha.vms.schema import Vm
-from kvmha.vms.snapshots import system_apparmor as apparmor
-from kvmha.vms.snapshots import system_catalogue as catalogues
-from kvmha.vms.snapshots import system_checks as checks
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.snapshots.format_catalogue import CREATE, DELETE, REVERT, Begun, Catalogue, Saved
-from kvmha.vms.snapshots.system_guest import may_still_happen, written_by
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.tasks.system import Cancelled, Task
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms import freezes
+from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.domain import generation, overlays
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.guard import chains
+from kvmha.stack.vms.libvirt.blocks import OnBytes
+from kvmha.stack.vms.snapshots import apparmor, catalogues, checks, layers
+from kvmha.stack.vms.snapshots.format_catalogue import (
+    CREATE,
+    DELETE,
+    REVERT,
+    Begun,
+    Catalogue,
+    Saved,
+)
+from kvmha.stack.vms.snapshots.guest import may_still_happen, written_by
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks.tasks import Cancelled, Task
 
 
 def create(machine: Machine, name: str, description: str = "") -> list[str]:

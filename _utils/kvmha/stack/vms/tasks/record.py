@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY
-from kvmha.history.caller import started_by
+from kvmha.stack.history.caller import started_by
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE, ADOPTION = "merge", "disk move", "adoption"

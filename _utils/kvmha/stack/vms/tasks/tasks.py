@@ -12,12 +12,20 @@ from typing import TypeVar
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused, TimedOut, of_system
-from kvmha.history import caller
-from kvmha.history.system_recording import on_host
-from kvmha.host import system_room as room
-from kvmha.vms import system_lock as lock
-from kvmha.vms.tasks.record import CANCELLED, DONE, FAILED, GIVING_WAY, INTERRUPTED, RUNNING, Record
-from kvmha.vms.tasks.system_child import Advance, in_child
+from kvmha.stack.history import caller
+from kvmha.stack.history.recording import on_host
+from kvmha.stack.host import room
+from kvmha.stack.vms import lock
+from kvmha.stack.vms.tasks.child import Advance, in_child
+from kvmha.stack.vms.tasks.record import (
+    CANCELLED,
+    DONE,
+    FAILED,
+    GIVING_WAY,
+    INTERRUPTED,
+    RUNNING,
+    Record,
+)
 
 R = TypeVar("R")
 STALL_SECONDS = 600.0  # a NAS reboots in less

@@ -15,9 +15,9 @@ from pathlib import Path
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.vms.libvirt.system_client import SYSTEM, Domain, Libvirt
-from kvmha.vms.system_processes import process_of
-from kvmha.vms.usage.readings import Counters, Reading, Readings, VmUsage
+from kvmha.stack.vms.libvirt.client import SYSTEM, Domain, Libvirt
+from kvmha.stack.vms.processes import process_of
+from kvmha.stack.vms.usage.readings import Counters, Reading, Readings, VmUsage
 
 RECORD = Path("/run/kvmha/usage.json")
 _USER, _SYSTEM, _START = 11, 12, 19  # among the fields of /proc/PID/stat that follow the name

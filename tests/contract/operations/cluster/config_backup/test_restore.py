@@ -8,21 +8,20 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.config_backup import objects, system_restore
-from kvmha.config_backup.system import NodeConfig, collect, read
-from kvmha.config_backup.system_seal import Keys
-from kvmha.config_backup.system_store import Store
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system as host
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_archive as archive
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources_system
+from kvmha.jobs.seal import Keys
+from kvmha.operations.cluster.config_backup import objects, restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig, collect, read
+from kvmha.operations.cluster.config_backup.store import Store
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker import archive, pacemaker
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources_system
 from tests.support.real.cluster_of_one import CONF, Inside, started
 
 MASTER, NODE, STRANGER = (rsa.generate_private_key(65537, 2048) for _ in range(3))
@@ -131,7 +130,9 @@ def cluster(example):
     cib["constraints"] = [{"id": "b-last", "kind": "order", "first": "vm-a", "then": "vm-b"}]
     with started() as pid:
         node, here = Inside(pid), NodeConfig(load(example("lab")), "ha-host1", "/none", {"fake"})
-        resources_system.apply(node, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources_system.apply(
+            node, desired.of_words(load_part({"cib": cib}).cib, unmanaged="keep")
+        )
         pacemaker.settle(node, 120)
         yield node, here, {"cib": collect(node, here).objects["cib"]}
 
@@ -151,14 +152,14 @@ def test_one_resource_comes_back_with_its_constraint_and_its_price(cluster):
         "crm_resource -r vm-a --meta -p priority -v 3",
         "cibadmin --delete-all --force --xpath //rsc_order",
     )
-    todo = system_restore.plan(*cluster, "vm-b")
+    todo = restore.plan(*cluster, "vm-b")
     assert "hunter" not in todo.text() and "priority" not in todo.text()
     with pytest.raises(Refused, match=r"resource_restart: \[b\]"):
         todo.refuse_above("reload")
-    system_restore.apply(*cluster, "vm-b")
-    left = system_restore.plan(*cluster).changes
+    restore.apply(*cluster, "vm-b")
+    left = restore.plan(*cluster).changes
     assert [change.address for change in left] == ["cib:primitive/vm-a/meta/priority"]
-    system_restore.apply(*cluster)
+    restore.apply(*cluster)
 
 
 @pytest.mark.slow
@@ -167,11 +168,11 @@ def test_a_resource_that_runs_is_not_dropped_and_standby_stays(cluster):
     node.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=new)
     by_hand(node)
     with pytest.raises(Refused, match="does not contain new, which is running"):
-        system_restore.plan(*cluster)
+        restore.plan(*cluster)
     by_hand(node, "crm_attribute -N ha-host1 -n standby -v on")
-    system_restore.apply(*cluster)
+    restore.apply(*cluster)
     assert pacemaker.status(node)["nodes"]["ha-host1"]["standby"]
-    assert not system_restore.plan(*cluster)
+    assert not restore.plan(*cluster)
     by_hand(node, "crm_attribute -N ha-host1 -n standby -D")
 
 
@@ -191,8 +192,8 @@ def test_an_erased_cib_comes_back_and_without_sbd_nothing_restarts(cluster):
     starts = ["grep", "-c", "Result of start operation", "/var/log/pacemaker/pacemaker.log"]
     before = cluster[0].run(starts).stdout
     cluster[0].run(["cibadmin", "--erase", "--force"])
-    system_restore.apply(*cluster)
-    assert not system_restore.plan(*cluster)
+    restore.apply(*cluster)
+    assert not restore.plan(*cluster)
     assert [item["role"] for item in pacemaker.status(cluster[0])["resources"]] == ["Started"] * 2
     assert cluster[0].run(starts).stdout == before
 
@@ -201,9 +202,7 @@ def test_no_shorter_wait_for_fencing_than_the_pillar_needs(cluster):
     node, here, saved = cluster
     pair = '<nvpair id="t" name="stonith-timeout" value="9s"/></cluster_property_set>'
     with pytest.raises(Refused, match="unsafe with the current pillar"):
-        system_restore.plan(
-            node, here, {"cib": saved["cib"].replace("</cluster_property_set>", pair)}
-        )
+        restore.plan(node, here, {"cib": saved["cib"].replace("</cluster_property_set>", pair)})
 
 
 @pytest.fixture
@@ -218,7 +217,7 @@ def vm_folder(example, changed, tmp_path, monkeypatch):
 def test_no_installer_is_armed_again(vm_folder):
     for state, count in (("started", 0), ("finished", 1)):
         saved = {"disks.json/web1": json.dumps({"install": state})}
-        assert len(system_restore.plan(Runner(), vm_folder[0], saved).changes) == count
+        assert len(restore.plan(Runner(), vm_folder[0], saved).changes) == count
 
 
 def test_a_stopped_node_and_a_moving_disk_get_nothing_that_does_not_fit(vm_folder):
@@ -226,4 +225,4 @@ def test_a_stopped_node_and_a_moving_disk_get_nothing_that_does_not_fit(vm_folde
     (folder / ".moving.json").write_text('{"target": "hda", "old": "/a", "new": "/b"}')
     saved = {"corosync.conf/ha-host1": CONF, "sbd/ha-host1": "", "domain/web1": "<domain/>"}
     with pytest.raises(Refused, match=r"(?s)node\[ha-host2\].*SBD_DEVICE.*has not finished"):
-        system_restore.plan(Runner(), here, saved)
+        restore.plan(Runner(), here, saved)

@@ -6,25 +6,25 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
-from kvmha.config_backup import system_restore
-from kvmha.config_backup.system import NodeConfig
 from kvmha.core import xml_text
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.disks.format_sbd import Timeouts
-from kvmha.fencing import system_device_test, system_fencer, system_guard, system_sbd, system_setup
-from kvmha.host import system as host
-from kvmha.observing.facts import system_disks
 from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.problems import settings
-from kvmha.operations.fencing_change import system_node
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document, merge, watchdog_wait
-from kvmha.pillar import load
-from kvmha.resources import system as resources
-from kvmha.resources.desired import build
+from kvmha.observing.readers import disks as readers_disks
+from kvmha.operations.cluster.config_backup import restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.cluster.fencing_change import on_node
+from kvmha.stack.disks.format_sbd import Timeouts
+from kvmha.stack.fencing import device_test, fencer, guard, sbd, setup
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document, merge, watchdog_wait
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources.desired import build
 from tests.contract.stack.fencing.test_fencing import NODES, WATCHDOG
 from tests.contract.stack.fencing.test_sbd_resource import loop_device, wait_for
 from tests.support.real.cluster_of_one import Inside, started
@@ -50,7 +50,7 @@ def deploy(tmp_path, monkeypatch):
         return str(tmp_path / "sbd")
 
     monkeypatch.setattr(host, "CIB", str(tmp_path / "cib.xml"))
-    monkeypatch.setattr(system_setup, "watched", lambda: None)
+    monkeypatch.setattr(setup, "watched", lambda: None)
     monkeypatch.setenv("CIB_file", host.CIB)
     return write
 
@@ -58,10 +58,10 @@ def deploy(tmp_path, monkeypatch):
 def test_a_message_over_two_disks_counts_only_on_both(tmp_path):
     with loop_device(tmp_path / "old") as old, loop_device(tmp_path / "new") as new:
         for disk in (old, new):
-            system_sbd.create(Runner(), disk, Timeouts(1, 2, allocate=1))
+            sbd.create(Runner(), disk, Timeouts(1, 2, allocate=1))
         send = ["sbd", "-d", old, "-d", new, "message", "elsewhere", "test"]
         for disk, is_delivered in ((old, False), (new, True)):
-            system_sbd.allocate(Runner(), disk, ["elsewhere"])
+            sbd.allocate(Runner(), disk, ["elsewhere"])
             assert (Runner().run(send, ok=None).returncode == 0) is is_delivered
 
 
@@ -69,7 +69,7 @@ def test_an_unfinished_change_is_kept_and_reported(spec_with, deploy):
     spec = spec_with({"unmanaged": "remove"})
     deploy(spec)
     root = document.parse(host.cib())
-    system_node.edit_bridge(spec, ["/dev/a", "/dev/b"], root)
+    on_node.edit_bridge(spec, ["/dev/a", "/dev/b"], root)
     text = merge.edit(xml_text.text_of(root), build(spec, "external/sbd"))[0]
     assert 'name="sbd_device" value="/dev/a;/dev/b"' in text
     (line,) = settings._properties(spec, of_cib(spec, text).properties)
@@ -83,17 +83,17 @@ def test_the_status_reads_the_disks_in_use_and_not_the_new_ones(spec_with, monke
         def parts(self, readers):
             return {}, dict.fromkeys(readers, "gone")
 
-    monkeypatch.setattr(system_disks, "watched", lambda: ("/dev/old",))
-    assert list(system_disks.sbd_disks(Look()).unreadable) == ["/dev/old"]
+    monkeypatch.setattr(readers_disks, "watched", lambda: ("/dev/old",))
+    assert list(readers_disks.sbd_disks(Look()).unreadable) == ["/dev/old"]
 
 
 def test_a_stopped_node_changes_to_diskless_and_back(spec_with, deploy, monkeypatch):
-    monkeypatch.setattr(system_sbd, "apply_node", lambda *_: Plan())
+    monkeypatch.setattr(sbd, "apply_node", lambda *_: Plan())
     levels = [{"level": 1, "devices": ["sbd"]}]
     deploy(spec_with({"fencing.levels": levels}))
     for changes, wait in (({"fencing.sbd.devices": []}, 30), (NEW, 0)):
         here = NodeContext(Runner(), spec_with(changes), NODES[0], minion=Minion(grains=DEBIAN))
-        assert system_node.switch_stopped(here) and not system_node.switch_stopped(here)
+        assert on_node.switch_stopped(here) and not on_node.switch_stopped(here)
         assert watchdog_wait.seconds(host.cib()) == wait
         assert ("fencing-sbd" in host.cib()) is not bool(wait)
         assert pacemaker.verify(Runner(), host.CIB) == []
@@ -104,9 +104,9 @@ def test_a_stopped_node_changes_to_diskless_and_back(spec_with, deploy, monkeypa
 )
 def test_a_highstate_does_not_change_the_disks(spec_with, deploy, changes):
     config = deploy(spec_with({}))
-    system_guard.refuse_other_disks(spec_with({}), config)
+    guard.refuse_other_disks(spec_with({}), config)
     with pytest.raises(Refused, match=r"kvmha\.deploy allow=cluster_stop"):
-        system_guard.refuse_other_disks(spec_with(changes), config)
+        guard.refuse_other_disks(spec_with(changes), config)
 
 
 @pytest.mark.parametrize("name", ["board", "renamed"])
@@ -120,7 +120,7 @@ def test_a_highstate_takes_only_a_successor_that_responds(spec_with, deploy, nam
         )
         desired = build(spec, "external/sbd", "fencing")
         todo = Plan(merge.edit(host.cib(), desired)[1])
-        system_guard.refuse_unsafe(Runner(), spec, desired, todo, config)
+        guard.refuse_unsafe(Runner(), spec, desired, todo, config)
 
     check({"hostlist": "elsewhere"})
     with pytest.raises(Refused, match=f"fencing device {name}: monitor failed"):
@@ -135,7 +135,7 @@ def test_a_new_agent_is_asked_for_each_port_without_the_old_parameters(spec_with
 
     def errors(spec):
         desired = build(spec, "external/sbd", "fencing", {"pdu": "kept-to-itself"})
-        return system_device_test.try_changed(Agent(), spec, host.cib(), desired)
+        return device_test.try_changed(Agent(), spec, host.cib(), desired)
 
     deploy(old := spec_with({"fencing.devices": [BOARD]}))
     assert errors(old) == {}
@@ -155,7 +155,7 @@ def test_a_highstate_keeps_the_disks_of_an_sbd_as_found(spec_with, deploy):
         spec = spec_with(changes | {"as_found": ["sbd"]})
         desired = build(spec, "fence_sbd", "fencing")
         todo = Plan(merge.edit(host.cib(), desired)[1])
-        system_guard.refuse_unsafe(Runner(), spec, desired, todo, config)
+        guard.refuse_unsafe(Runner(), spec, desired, todo, config)
 
     check({"fencing.devices": [BOARD | {"agent": "fence_scsi"}]})
     with pytest.raises(Refused, match="remove sbd from as_found"):
@@ -171,7 +171,7 @@ def test_all_successors_of_sbd_are_tried(spec_with, deploy, monkeypatch, is_down
         monkeypatch.setattr(pacemaker, "query", lambda _: None)
     spec = spec_with({"fencing": {"devices": [broken, old, new]}})
     here = NodeContext(Runner(), spec, NODES[0], minion=Minion(grains=DEBIAN))
-    errors = system_node.try_devices(here)
+    errors = on_node.try_devices(here)
     assert set(errors) == {"board", "new"} and all(errors.values())
 
 
@@ -179,7 +179,7 @@ def restored(spec, backup, root):
     """Return the disks of each SBD resource, once the CIB ``backup`` is restored over ``root``."""
     here = NodeConfig(spec, NODES[0], "/none")
     saved = xml_text.text_of(here.configuration(backup))
-    text = system_restore._cib(Runner(), here, saved, "", xml_text.text_of(root)).new
+    text = restore._cib(Runner(), here, saved, "", xml_text.text_of(root)).new
     return document.parse(text).xpath("//nvpair[@name='devices' or @name='sbd_device']/@value")
 
 
@@ -196,10 +196,10 @@ def test_a_restore_keeps_the_disks_in_use(spec_with, deploy, monkeypatch, *, age
     deploy(old := spec_with({}), agent)
     backup = host.cib()
     deploy(new := spec_with(NEW), agent)
-    monkeypatch.setattr(system_setup, "watched", lambda: new.fencing.disks)
+    monkeypatch.setattr(setup, "watched", lambda: new.fencing.disks)
     root = document.parse(document.EMPTY if now == "erased" else host.cib())
     if now == "changing":
-        system_node.edit_bridge(new, ["/dev/a", "/dev/b"], root)
+        on_node.edit_bridge(new, ["/dev/a", "/dev/b"], root)
     assert restored(old, backup, root) == [disks]
 
 
@@ -215,13 +215,13 @@ def test_a_restore_does_not_bring_back_a_removed_sbd(spec_with, deploy):
 def test_a_running_fencer_writes_to_the_bridge(example, changed, tmp_path, monkeypatch):
     with loop_device(tmp_path / "a") as old, loop_device(tmp_path / "b") as new, started() as pid:
         for disk in (old, new):
-            system_sbd.create(Runner(), disk, Timeouts(1, 2, allocate=1))
-            system_sbd.allocate(Runner(), disk, ["elsewhere"])
+            sbd.create(Runner(), disk, Timeouts(1, 2, allocate=1))
+            sbd.allocate(Runner(), disk, ["elsewhere"])
         own = {"id": "fencing-sbd", "params": {"sbd_device": old}}
         spec, node = load(changed(example("minimal"), {"cib": {"resources": [own]}})), Inside(pid)
         resources.apply(node, build(spec, "external/sbd"))
         wait_for(node, "Started")
-        monkeypatch.setattr(system_setup, "watched", lambda: (old, new))
-        system_node.set_bridge(NodeContext(node, spec, NODES[0]), [old, new])
-        system_fencer.fence(node, "elsewhere", 40)
-        assert [system_sbd.read_disk(it)[1] for it in (old, new)] == [{"elsewhere": "reset"}] * 2
+        monkeypatch.setattr(setup, "watched", lambda: (old, new))
+        on_node.set_bridge(NodeContext(node, spec, NODES[0]), [old, new])
+        fencer.fence(node, "elsewhere", 40)
+        assert [sbd.read_disk(it)[1] for it in (old, new)] == [{"elsewhere": "reset"}] * 2

@@ -9,12 +9,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.operations.filesystem_check import system_fsck as fsck
-from kvmha.operations.filesystem_check import system_node
-from kvmha.storage.schema import Filesystem, Storage
+from kvmha.model.storage import Filesystem, Storage
+from kvmha.operations.cluster.filesystem_check import fsck, on_node
+from kvmha.stack.node_calls import NodeContext
 from tests.support.real import disks
 
 MKFS = {
@@ -28,7 +27,7 @@ MKFS = {
 @pytest.fixture
 def make(tmp_path, monkeypatch):
     monkeypatch.setattr(fsck, "LOGS", tmp_path / "log")
-    monkeypatch.setattr(system_node, "_SECONDS", 1)
+    monkeypatch.setattr(on_node, "_SECONDS", 1)
     with ExitStack() as stack:
 
         def made(kind):
@@ -113,12 +112,12 @@ def test_fsck_needs_the_ban_and_a_disk_that_is_neither_mounted_nor_open(
 
     def is_refused(reason):
         with pytest.raises(KvmhaError, match=reason):
-            system_node.run_fsck(node_with(filesystem), "store", repair=True)
+            on_node.run_fsck(node_with(filesystem), "store", repair=True)
         assert not fsck.log_of(filesystem).exists()
 
-    monkeypatch.setattr(system_node, "is_held", lambda *_: False)
+    monkeypatch.setattr(on_node, "is_held", lambda *_: False)
     is_refused("no longer banned")
-    monkeypatch.setattr(system_node, "is_held", lambda *_: True)
+    monkeypatch.setattr(on_node, "is_held", lambda *_: True)
     with disks.mounted(filesystem.device, tmp_path / "elsewhere"):
         is_refused("mounted at .*elsewhere")
     with (
@@ -126,13 +125,13 @@ def test_fsck_needs_the_ban_and_a_disk_that_is_neither_mounted_nor_open(
         subprocess.Popen(["cat"], stdin=subprocess.PIPE, pass_fds=[disk.fileno()]),
     ):
         is_refused("open in cat")
-    assert system_node.run_fsck(node_with(filesystem), "store", repair=False).is_clean
+    assert on_node.run_fsck(node_with(filesystem), "store", repair=False).is_clean
 
 
 def test_a_user_that_would_make_the_unmount_fail_is_an_obstacle(make):
     filesystem = make("ext4")
     here, mount = node_with(filesystem), Path(filesystem.mount)
     with disks.mounted(filesystem.device, mount):
-        assert system_node.obstacles(here, "store", (), "a") == []
+        assert on_node.obstacles(here, "store", (), "a") == []
         with disks.loop(disks.sparse(mount / "image", disks.MIB)):
-            assert "backing_file on a" in system_node.obstacles(here, "store", (), "a")[0]
+            assert "backing_file on a" in on_node.obstacles(here, "store", (), "a")[0]

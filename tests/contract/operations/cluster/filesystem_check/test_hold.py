@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.operations.filesystem_check import system_hold
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import history
-from kvmha.resources import retries
+from kvmha.operations.cluster.filesystem_check import hold
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import history
+from kvmha.stack.resources import retries
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
@@ -34,15 +34,15 @@ def test_vms_follow_the_ban_and_earlier_failures_do_not_delay_their_return(site,
     for vm in ("db1", "ap1"):
         site.run(f"cibadmin -C -o constraints -X '{ORDER.format(vm)}'")
 
-    todo = system_hold.plan_hold(site.here, "vmstore")
+    todo = hold.plan_hold(site.here, "vmstore")
     assert list(todo.interrupted) == ["db1"]
-    system_hold.hold(site.here, "vmstore", todo)
+    hold.hold(site.here, "vmstore", todo)
     assert (mounts(), site.db1.hosts()) == ([], [])
 
     for resource in ("fs-vmstore", "vm-db1"):
         for host in spec.nodes:
             site.run(f"attrd_updater -N {host.name} -n fail-count-{resource}#start_0 -U INFINITY")
     until(lambda: len(history.fail_counts(site.cib(), "vm-db1")) == 3, "nothing has failed")
-    system_hold.release(site.here, "vmstore", system_hold.plan_release(site.here, "vmstore"))
+    hold.release(site.here, "vmstore", hold.plan_release(site.here, "vmstore"))
     assert (len(mounts()), len(site.db1.hosts()), site.ap1.hosts()) == (3, 1, [])
-    assert not system_hold.is_held(site.here, "vmstore")
+    assert not hold.is_held(site.here, "vmstore")

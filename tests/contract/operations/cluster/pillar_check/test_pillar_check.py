@@ -13,11 +13,11 @@ import yaml
 from salt.utils import dictupdate
 from salt.utils.yamlloader import SaltYamlSafeLoader
 
-from kvmha.cli.system_main import main
-from kvmha.first_pillar.system_check import check_files, text
-from kvmha.pillar import load, merging
-from kvmha.pillar.format_yaml import PillarLoader
-from kvmha.spec.json_schema import json_schema
+from kvmha.model.json_schema import json_schema
+from kvmha.operations.cli.main import main
+from kvmha.operations.cluster.pillar_check.pillar_check import check_files, text
+from kvmha.stack.pillar import load, merging
+from kvmha.stack.pillar.format_yaml import PillarLoader
 from tests.conftest import ROOT
 
 SITE = (ROOT / "pillar/examples/small_site.sls").read_text()
@@ -26,7 +26,7 @@ VMS = f"kvmha:\n  vms:\n{_VMS}"
 WITHOUT_SALT = """
 import sys
 sys.modules["salt"] = sys.modules["libvirt"] = None
-from kvmha.first_pillar.system_check import check_files, text
+from kvmha.operations.cluster.pillar_check.pillar_check import check_files, text
 print(text(check_files(["site.sls"])))
 """
 

@@ -15,20 +15,19 @@ from threading import Event
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_io as disk_io
-from kvmha.host import system_room as room
-from kvmha.operations.storage_growth import system_node as node
-from kvmha.pillar import load
-from kvmha.storage import system as storage
-from kvmha.storage.gfs2 import format as gfs2_format
-from kvmha.storage.growth import format as growth_format
-from kvmha.storage.growth import system_layers
-from kvmha.storage.local import system as local
-from kvmha.storage.lvm import system as lvm
+from kvmha.operations.cluster.storage_growth import on_node as node
+from kvmha.stack.disks import blockdev, disk_io
+from kvmha.stack.host import room
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import storage
+from kvmha.stack.storage.gfs2 import format as gfs2_format
+from kvmha.stack.storage.growth import format as growth_format
+from kvmha.stack.storage.growth import layers
+from kvmha.stack.storage.local import local
+from kvmha.stack.storage.lvm import lvm
 from tests.contract.stack.storage.lvm.test_lvm import pair
 from tests.support.real import disks
 from tests.support.real.disks import MIB
@@ -69,7 +68,7 @@ def test_a_filesystem_grows_under_writes_and_leaves_a_small_remainder(mounted):
     enlarge(device, 1026)  # ext4 has no use for the last block group
     (layer,) = node.layers(here)
     assert (layer.size, layer.possible) == (319 * MIB, 1025 * MIB)
-    with room.after_growth(system_layers.gains(here.cluster, [layer])):
+    with room.after_growth(layers.gains(here.cluster, [layer])):
         room.require([(mount, 600 * MIB)], "a copy")
     with pytest.raises(room.NoRoom, match="enlarge its LUN"):
         room.require([(mount, 600 * MIB)], "a copy")

@@ -13,12 +13,12 @@ from typing import Any
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.faults import system_cuts as cuts
-from kvmha.drills.faults.format_packet_filter import Peer
-from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
-from kvmha.drills.faults.system_fault import Here
-from kvmha.pillar import load
+from kvmha.operations.drills.faults import cuts
+from kvmha.operations.drills.faults import kinds as faults
+from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
+from kvmha.operations.drills.faults.fault import Here
+from kvmha.operations.drills.faults.format_packet_filter import Peer
+from kvmha.stack.pillar import load
 from tests.support.real import hosts
 from tests.support.real.disks import needs, run
 

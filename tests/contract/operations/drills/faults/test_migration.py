@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from kvmha.drills.faults.system_migration import ABORTING
+from kvmha.operations.drills.faults.migration import ABORTING
 from tests.long.linked_hosts import linked
 from tests.support.real.firmware_hosts import VIRSH
 

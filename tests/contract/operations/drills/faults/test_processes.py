@@ -14,13 +14,10 @@ import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.drills.faults import healing, scripts
-from kvmha.drills.faults import system as inject
-from kvmha.drills.faults import system_disks as disks
-from kvmha.drills.faults import system_processes as processes
-from kvmha.drills.faults.system_dead_man import DeadMan, Made, State
-from kvmha.drills.faults.system_fault import Here
-from kvmha.pillar import load
+from kvmha.operations.drills.faults import disks, faults, healing, processes, scripts
+from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
+from kvmha.operations.drills.faults.fault import Here
+from kvmha.stack.pillar import load
 from tests.support.real.disks import MIB, loop, needs, run, sparse
 
 DAEMON = "dlm_controld"
@@ -137,21 +134,21 @@ def test_nothing_is_made_without_a_timer(here, tmp_path):
     spec = here.spec
     arguments = {"fault": "cut", "arguments": {"peers": "ha-host2"}, "folder": tmp_path}
     with pytest.raises(Refused, match="no timer is armed for drill friday on this node"):
-        inject.inject(here.runner, spec, "ha-host1", drill="friday", **arguments)
+        faults.inject(here.runner, spec, "ha-host1", drill="friday", **arguments)
     state = State("friday", 1e9, "kvmha-drill-heal-none")  # a timer that systemd does not have
     DeadMan(here.runner, tmp_path).add(state, Made("cut", {}, {}))
     with pytest.raises(Refused, match="only 0 s left"):
-        inject.inject(here.runner, spec, "ha-host1", drill="friday", **arguments)
+        faults.inject(here.runner, spec, "ha-host1", drill="friday", **arguments)
     assert not (tmp_path / "healed.json").exists()
 
 
 def test_a_drill_does_not_heal_another(here, tmp_path):
     man = DeadMan(here.runner, tmp_path)
     man.add(State("friday", 1e9, "none"), Made("cut", {}, {}))
-    answer = inject.heal(here.runner, "monday", tmp_path)
+    answer = faults.heal(here.runner, "monday", tmp_path)
     assert answer == {"drill": "", "faults": [], "said": "drill friday is in progress on this node"}
     with pytest.raises(Refused, match="drill friday is in progress"):
-        inject.arm(here.runner, "monday", 60, tmp_path)
-    assert inject.heal(here.runner, "", tmp_path)["faults"] == ["cut"]
-    assert inject.heal(here.runner, "", tmp_path) == {"drill": "", "faults": [], "said": ""}
-    assert inject.status(here.runner, tmp_path)["healed"] == "friday"
+        faults.arm(here.runner, "monday", 60, tmp_path)
+    assert faults.heal(here.runner, "", tmp_path)["faults"] == ["cut"]
+    assert faults.heal(here.runner, "", tmp_path) == {"drill": "", "faults": [], "said": ""}
+    assert faults.status(here.runner, tmp_path)["healed"] == "friday"

@@ -7,8 +7,8 @@ import json
 
 import pytest
 
-from kvmha.drills import report
 from kvmha.observing.views.page.html import of_cluster
+from kvmha.operations.drills import report
 from tests.support.chromium import chromium
 from tests.support.drill_records import H1, H2, RECORDS
 from tests.unit.observing.views.page.test_overview import crowded

@@ -11,14 +11,12 @@ import yaml
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.corosync import desired as corosync_conf
-from kvmha.corosync import diff as corosync_diff
-from kvmha.corosync import system as corosync
-from kvmha.fencing import system_sbd as sbd
-from kvmha.fencing.schema import Sbd
-from kvmha.operations.node_removal import system_node as removal
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load, load_part
+from kvmha.model.fencing import Sbd
+from kvmha.operations.host.removal import on_node as removal
+from kvmha.stack.corosync import corosync, desired, diff
+from kvmha.stack.fencing import sbd
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_part
 from tests.conftest import ROOT
 from tests.support.real import cluster_of_one, disks
 
@@ -36,9 +34,9 @@ BEFORE = cluster_of_one.CONF.replace("nodelist {\n", f"nodelist {{\n{GONE}").rep
 def test_allowing_it_for_the_node_alone_is_enough(example, changed):
     node = {"name": "ha-host4", "id": 4, "links": ["192.168.56.104", "10.0.56.104"]}
     before = load(changed(example("three_node"), {"nodes[3]": node}))
-    old = corosync_conf.build(before, None)
-    new = corosync_conf.build(load(example("three_node")), old)
-    plan = Plan(corosync_diff.diff(old, new, running=True))
+    old = desired.build(before, None)
+    new = desired.build(load(example("three_node")), old)
+    plan = Plan(diff.diff(old, new, running=True))
     with pytest.raises(Refused):
         plan.refuse_above("reload")
     plan.refuse_above(yaml.safe_load(re.search("allow='(.*)'", REMOVE)[1]))

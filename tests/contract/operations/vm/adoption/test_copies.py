@@ -10,15 +10,15 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.host import system_room as room
-from kvmha.pillar import load
-from kvmha.vms.adopt.system_copy import Transfer
-from kvmha.vms.adopt.system_originals import Originals
-from kvmha.vms.adopt.system_pending import RECORD
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import ADOPTION
+from kvmha.operations.vm.adoption.originals import Originals
+from kvmha.operations.vm.adoption.transfer import Transfer
+from kvmha.stack.host import room
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.pending_adoption import RECORD
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import ADOPTION
 from tests.support.real import disks, libvirtd, two_libvirts
 
 DOMAIN = """<domain type="qemu"><name>{}</name><memory unit="MiB">32</memory>
@@ -169,7 +169,7 @@ def test_a_stopped_vm_is_not_opened_with_a_backing_file_outside_the_storage(host
 
 
 def test_the_room_for_a_stopped_vm_includes_its_backing_files(host, monkeypatch):
-    monkeypatch.setattr("kvmha.host.system.type_at", lambda _: "xfs")
+    monkeypatch.setattr("kvmha.stack.host.host.type_at", lambda _: "xfs")
     monkeypatch.setattr(room, "_free_and_reserve", lambda _: (2 * disks.MIB, 0))
     with pytest.raises(KvmhaError, match="the copy needs 2MiB"):
         host.copy()

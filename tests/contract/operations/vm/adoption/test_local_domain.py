@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.vms.adopt import system as adoption
-from kvmha.vms.domain.pillar_entry import PathFacts
+from kvmha.operations.vm.adoption import local_domain
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain.pillar_entry import PathFacts
 
 
 def test_only_files_and_devices_where_disks_may_be_are_told(tmp_path, example, changed):
@@ -17,6 +17,6 @@ def test_only_files_and_devices_where_disks_may_be_are_told(tmp_path, example, c
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(mount)}))
     around = f"{mount}/../other.raw"
     asked = [str(disk), str(other), around, str(mount), "/dev/null", "/dev/--help"]
-    answer = adoption.facts(Runner(), spec, asked)
+    answer = local_domain.facts(Runner(), spec, asked)
     assert answer.pop(str(disk)).size == 4096
     assert answer == {path: PathFacts() for path in asked[1:]}

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 from salt.exceptions import CommandExecutionError
 
-from kvmha.adoption import system_master_survey as survey
-from kvmha.adoption import system_master_vm as adopt
-from kvmha.adoption.system_node_steps import take
-from kvmha.calls.system_node_calls import request
-from kvmha.compat.system_salt_master import adoption_plan
+from kvmha.compat.on_master import adoption_plan
 from kvmha.core.wait import eventually
+from kvmha.operations.vm.adoption import on_master as adoption
+from kvmha.operations.vm.adoption import survey
+from kvmha.operations.vm.adoption.steps import take
+from kvmha.stack.node_calls import request
 from lab import guest
 from tests.support.real import two_libvirts
 
@@ -100,7 +100,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert state_of(cluster) == before
 
     master = cluster.master()
-    done = master.call(adopt.apply, vm="stays1", live=True, confirm="stays1")
+    done = master.call(adoption.apply, vm="stays1", live=True, confirm="stays1")
     assert addresses(done) == ["copy[hda]", "xml", "resource", "definition", "managed"]
     assert is_adopted(cluster, "stays1")
     assert process_of(cluster, "stays1") == process
@@ -110,7 +110,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
     assert copy in cluster.run(f"cat {cluster.store}/stays1/stays1.xml")
     assert f"the original of hda is kept as {disk}.before-kvmha" in done["notes"]
     assert cluster.run("crm_attribute --name stonith-timeout --query --quiet") == "99s\n"
-    assert addresses(master.call(adopt.apply, vm="stays1", test=True)) == []
+    assert addresses(master.call(adoption.apply, vm="stays1", test=True)) == []
 
 
 @pytest.mark.slow
@@ -120,7 +120,7 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
     master, minion = cluster.master(), cluster.minions["ha-host1"]
     item, left = master.call(adoption_plan, vm="moves1")["snippet"], []
     for step in ("shutdown", "xml", "definition", "resource"):
-        left.append(addresses(master.call(adopt.apply, vm="moves1", test=True)))
+        left.append(addresses(master.call(adoption.apply, vm="moves1", test=True)))
         entry, call = request(take, "moves1", item, [step], live=False)
         minion[entry](**call, confirm="alpha")
     assert left == [
@@ -129,7 +129,7 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
         ["xml", "definition", "resource"],  # written once more: it may have been half a file
         ["resource"],
     ]
-    assert addresses(master.call(adopt.apply, vm="moves1", confirm="moves1")) == []
+    assert addresses(master.call(adoption.apply, vm="moves1", confirm="moves1")) == []
     starts = f"grep --count boot {cluster.store}/moves1/serial.log"
     eventually(lambda: "" if cluster.run(starts) == "2\n" else "no second start", timeout=120)
     assert is_adopted(cluster, "moves1")
@@ -144,7 +144,7 @@ def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
     define("local1", str(disk), card + dongle + cd, hosts=two_libvirts.HOSTS)
     before = state_of(cluster)
     with pytest.raises(CommandExecutionError) as refused:
-        cluster.master().call(adopt.apply, vm="local1", node="ha-host1", confirm="local1")
+        cluster.master().call(adoption.apply, vm="local1", node="ha-host1", confirm="local1")
     listed = survey.text(cluster.master().call(survey.listing, node="ha-host1"))
     assert listed.startswith("local1: shut off on ha-host1, 1MiB to copy")
     assert "stays1" not in listed
@@ -163,10 +163,10 @@ def test_all_that_is_in_the_way_is_told_and_nothing_is_touched(cluster, define):
 def test_the_preview_warns_of_a_screen_without_a_password(cluster, define):
     for vm, login in {"open1": "", "closed1": 'passwd="tr0ub4"'}.items():
         define(vm, devices=f'<graphics type="vnc" listen="0.0.0.0" {login}/>')
-        notes = str(cluster.master().call(adopt.apply, vm=vm, test=True))
+        notes = str(cluster.master().call(adoption.apply, vm=vm, test=True))
         assert ("CONSOLE_OPEN" in notes, "tr0ub4" in notes) == (not login, False)
 
 
 def test_a_vm_that_nobody_has_is_told(cluster):
     with pytest.raises(CommandExecutionError, match="no node has a libvirt domain web8"):
-        cluster.master().call(adopt.apply, vm="web8", test=True)
+        cluster.master().call(adoption.apply, vm="web8", test=True)

@@ -8,28 +8,26 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.host import system as host
-from kvmha.operations.vm_cdrom import system_node as command
-from kvmha.operations.vm_snapshot import system_node as snapshot
-from kvmha.operations.vm_tasks.system_node import end_installer
-from kvmha.pillar import load
-from kvmha.resources.agents.system import install
-from kvmha.storage import system_answers
-from kvmha.vms import system_lock as lock
-from kvmha.vms import system_suspension as suspension
-from kvmha.vms.cdrom import system_boot as cdrom_boot
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.domain import system_live, system_offers, system_vlans
-from kvmha.vms.install import system as installation
-from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.system_disks import awaits_installer
-from kvmha.vms.tasks import system as tasks
+from kvmha.operations.vm.cdrom import on_node as cdrom
+from kvmha.operations.vm.snapshot import on_node as snapshot
+from kvmha.operations.vm.tasks.on_node import end_installer
+from kvmha.stack.host import host
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.storage import answers
+from kvmha.stack.vms import lock, suspension
+from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import system_definition, system_live, system_offers, system_vlans
+from kvmha.stack.vms.install import install as install_install
+from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
+from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.vm_disks import awaits_installer
 from tests.contract.stack.vms.test_running_disks import MINION
 from tests.support import installer_cd
 from tests.support.real.libvirtd import QEMU_CONF, private
@@ -54,15 +52,15 @@ class Host:
 
     def deploy(self, minion=MINION) -> str:
         spec = self.here.cluster
-        done = vm_files.apply(Runner(), minion, spec, spec.vms[0], None, live=False)
+        done = system_definition.apply(Runner(), minion, spec, spec.vms[0], None, live=False)
         changed = system_live.apply(Runner(), self.libvirt, spec, "ha-host1", None)
         self.has_no_drift(minion)
         return f"{done.text()}\n{changed.text()}"
 
     def has_no_drift(self, minion=MINION) -> None:
         spec = self.here.cluster
-        assert vm_files.plan(Runner(), minion, spec, spec.vms[0], live=False).changes == ()
-        assert vm_files.pending(Runner(), spec, planned=True) == {}
+        assert system_definition.plan(Runner(), minion, spec, spec.vms[0], live=False).changes == ()
+        assert system_definition.pending(Runner(), spec, planned=True) == {}
 
     def run(self, *argv: str) -> str:
         pid = (self.daemon / "pid").read_text()
@@ -115,9 +113,9 @@ def one(daemon, example, changed, tmp_path, monkeypatch):
         (one.isos / name).write_bytes(installer_cd.image())
     monkeypatch.setattr(host, "type_at", lambda _: "ocfs2")
     monkeypatch.setattr(system_offers, "gather", lambda *_: {})
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(answers, "before_reading", lambda *_: None)
     monkeypatch.setattr(system_vlans, "require", lambda *_: None)
-    for module in (vm_files, installation):
+    for module in (system_definition, install_install):
         monkeypatch.setattr(module, "Libvirt", lambda _: one.libvirt)
     yield one
     one.cut_power()
@@ -181,9 +179,9 @@ def test_the_later_of_command_and_pillar_decides_and_a_lost_image_stops_nothing(
     one.deploy()
     one.start()
     eventually(lambda: "" if ": locked" in one.drives() else "unlocked", timeout=120)
-    command.change(one.here, "web1", "b.iso")
+    cdrom.change(one.here, "web1", "b.iso")
     assert "b.iso" in one.drives()
-    assert not command.plan(one.here, "web1", "b.iso")
+    assert not cdrom.plan(one.here, "web1", "b.iso")
     one.has_no_drift()
 
     (one.isos / "b.iso").rename(one.isos / "c.iso")
@@ -193,7 +191,7 @@ def test_the_later_of_command_and_pillar_decides_and_a_lost_image_stops_nothing(
     one.deploy()
     assert "b.iso" in one.drives()
 
-    command.change(one.here, "web1", "")
+    cdrom.change(one.here, "web1", "")
     assert ".iso" not in one.drives()
     one.has_no_drift()
     one.vm["cdrom"] = f"{one.isos}/c.iso"
@@ -218,7 +216,7 @@ def test_the_driver_disk_and_the_network_change_in_the_running_guest(one):
         one.vm["interfaces"] = [card]
         one.deploy()
         assert "vnet" in one.run("ip", "link", "show", "master", bridge)
-    command.change(one.here, "web1", "b.iso")
+    cdrom.change(one.here, "web1", "b.iso")
     snapshot.create(one.here, "web1", "with-cds")
     one.has_no_drift()
     assert one.drives().count("b.iso") == 2 and "a.iso" not in one.drives()
@@ -243,7 +241,7 @@ def test_the_command_inserts_only_images_of_the_iso_directory(one):
     }
     for name, reason in refusals.items():
         with pytest.raises(Refused, match=reason):
-            command.change(one.here, "web1", name)
+            cdrom.change(one.here, "web1", name)
     assert (one.folder / "web1.xml").read_text() == before
 
 
@@ -282,11 +280,11 @@ def test_an_interrupted_installer_runs_on_no_second_host_and_can_be_cancelled(on
     del one.vm["domain"]
     lost = {"online": False, "pending": False, "unclean": True}
     status = {"quorate": True, "nodes": {"ha-host1": lost}}
-    monkeypatch.setattr(installation.pacemaker, "status", lambda _: status)
+    monkeypatch.setattr(install_install.pacemaker, "status", lambda _: status)
     with pytest.raises(Refused, match="may still run on ha-host1"):
         one.deploy(replace(second, on_progress=pytest.fail))
     lost["unclean"] = False
-    installation.refuse_second(Runner(), str(one.folder), "ha-host2")
+    install_install.refuse_second(Runner(), str(one.folder), "ha-host2")
 
     end_installer(one.here, str(one.folder.parent), "web1")
     assert not one.libvirt.domains()

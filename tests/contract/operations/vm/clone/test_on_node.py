@@ -11,19 +11,19 @@ from pathlib import Path
 import pytest
 from lxml import etree
 
-from kvmha.calls.system_node_calls import Minion
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.host.system_room import NoRoom
-from kvmha.operations.vm_clone.system_node import Request, abandon, clone, preview
-from kvmha.pillar import load
-from kvmha.vm_backup.take import system_running
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.snapshots import system as snapshots
-from kvmha.vms.snapshots.system_machine import Machine
-from kvmha.vms.system_lock import ask_to_end
-from kvmha.vms.tasks import system as tasks
+from kvmha.operations.vm.clone.on_node import Request, abandon, clone, preview
+from kvmha.stack.host.room import NoRoom
+from kvmha.stack.node_calls import Minion
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup.take import running
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import system_definition
+from kvmha.stack.vms.lock import ask_to_end
+from kvmha.stack.vms.snapshots import snapshots
+from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.tasks import tasks
 from tests.contract.operations.vm.snapshot.test_on_node import BASES, write
 from tests.contract.stack.vms.test_running_disks import MINION
 from tests.support.backup_site import run
@@ -40,7 +40,7 @@ def host(example, tmp_path_factory):
     pillar["vms"][0]["disks"] = [{"file": name, "size": "1MiB"} for name in BASES]
     with opened(pillar, folder) as site, pytest.MonkeyPatch.context() as patch:
         inside = f"/proc/{(folder / 'pid').read_text().strip()}/root"
-        patch.setattr(system_running, "PRIVATE", Path(inside, "var/lib/libvirt/qemu"))
+        patch.setattr(running, "PRIVATE", Path(inside, "var/lib/libvirt/qemu"))
         site.here = replace(site.here, minion=Minion(pillar={"kvmha": pillar}))
         for stopped, text in site._cibs.items():
             root = etree.XML(text)
@@ -99,7 +99,7 @@ def test_a_running_vm_is_copied_at_one_instant_and_its_clone_runs_beside_it(site
     assert (sectors(folder), leftovers(site)) == ({1}, [])
 
     spec = load(site.pillar | {"vms": [site.vm, done.entry]})
-    assert not vm_files.plan(Runner(), MINION, spec, spec.vms[1], live=False).text()
+    assert not system_definition.plan(Runner(), MINION, spec, spec.vms[1], live=False).text()
     site.blocks.run("create", str(folder / "web2.xml"), "--paused")
     site.blocks.run("destroy", "web2")
     assert site.blocks.run("domid", "web1") == before

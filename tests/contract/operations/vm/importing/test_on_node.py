@@ -13,13 +13,12 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.host import system_room as room
-from kvmha.operations.vm_import import system_node, system_reader, system_source
-from kvmha.operations.vm_import.desired import Request
-from kvmha.vms import system_images as images
-from kvmha.vms import system_lock as lock
-from kvmha.vms.domain import format as domain
-from kvmha.vms.tasks import system as tasks
+from kvmha.operations.vm.importing import on_node, reader, source
+from kvmha.operations.vm.importing.desired import Request
+from kvmha.stack.host import room
+from kvmha.stack.vms import images, lock
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.tasks import tasks
 from tests.support.real import disks
 from tests.support.real.exported_vms import (
     BOOTS_DATA,
@@ -156,7 +155,7 @@ def test_no_folder_is_overwritten(node, archive, members):
         with pytest.raises(KvmhaError, match=f"/{name} exists already"):
             node.run(other, name=name)
     with pytest.raises(KvmhaError, match="cannot be the name of a VM"):
-        node.ask(system_node.convert, Request(str(other), "../x", "vmstore"), "")
+        node.ask(on_node.convert, Request(str(other), "../x", "vmstore"), "")
     assert state(node.store / NAME) == before
 
 
@@ -164,7 +163,7 @@ def test_files_that_change_after_the_preview_are_refused(node, archive):
     stamp = node.survey(archive).stamp
     os.utime(archive, (0, 0))
     with pytest.raises(KvmhaError, match="are changing"):
-        node.ask(system_node.convert, Request(str(archive), NAME, "vmstore"), stamp)
+        node.ask(on_node.convert, Request(str(archive), NAME, "vmstore"), stamp)
 
 
 def test_the_source_lies_on_shared_storage(node, members, tmp_path):
@@ -198,7 +197,7 @@ def test_all_faults_of_an_archive_are_listed(node, members):
 
 
 def test_the_run_verifies_large_files_first(node, members, monkeypatch):
-    monkeypatch.setattr(system_source, "_SMALL", 10000)
+    monkeypatch.setattr(source, "_SMALL", 10000)
     path = ova(node.inbox / "vm.ova", members | {"vm.mf": manifest({"data.vmdk": b"other"})})
     assert node.survey(path).unverified == ("data.vmdk",)
     with pytest.raises(KvmhaError, match=r"data\.vmdk does not have the checksum"):
@@ -315,7 +314,7 @@ def test_a_copy_that_must_end_leaves_nothing(node, archive, monkeypatch, end):
 
     monkeypatch.setattr(images, "convert", disturbed)
     monkeypatch.setattr(tasks, "_CHECK_SECONDS", 0)
-    monkeypatch.setattr(system_reader, "STALL_SECONDS", 2 if end == "not responded" else 600)
+    monkeypatch.setattr(reader, "STALL_SECONDS", 2 if end == "not responded" else 600)
     monkeypatch.setattr(room, "_free_and_reserve", lambda _: (0 if full.exists() else 99 * MIB, 1))
     with pytest.raises(KvmhaError, match=end):
         node.run(archive)

@@ -13,9 +13,10 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB, SECTOR, rounded_up
-from kvmha.operations.vm_import import system_package, system_source
-from kvmha.pillar import load
-from kvmha.vms import system_images as images
+from kvmha.operations.vm.importing import package as importing_package
+from kvmha.operations.vm.importing import source
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import images
 from tests.support.real import disks
 from tests.support.real.exported_vms import Importer, manifest, ova
 
@@ -91,12 +92,12 @@ def is_accepted(cluster, path: Path, raw: Path) -> bool:
     """Preview ``path``. Whatever passes must be read without an error, and be equal to ``raw``."""
     copy, has_passed = raw.with_name("copy"), False
     try:
-        with system_package.opened(cluster, str(path), lambda *_: None) as package:
-            machine = system_source.examine(Runner(), package).machine
+        with importing_package.opened(cluster, str(path), lambda *_: None) as package:
+            machine = source.examine(Runner(), package).machine
             if machine.obstacles or not machine.disks:
                 return False
             has_passed = True
-            (image,) = system_source.read(package).images.values()
+            (image,) = source.read(package).images.values()
             copy.touch()
             images.convert(Runner(), ["-O", "raw"], image.readable, copy, lambda _: None)
     except KvmhaError:

@@ -4,22 +4,20 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import printable
 from kvmha.core.errors import texts
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.migration import system_joining as master_joining
-from kvmha.migration import system_node
-from kvmha.migration.offers import (
-    Question,
-)
-from kvmha.migration.system_host import Host
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.storage import system_answers
+from kvmha.operations.vm.migration import joining_hosts
+from kvmha.stack.host import host
+from kvmha.stack.migration import on_node
+from kvmha.stack.migration.host import Host
+from kvmha.stack.migration.offers import Question
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
 from tests.contract.stack.vms.libvirt.test_states import loaded_states, no_log_kept_for_later
 from tests.support.observed import observed
 from tests.support.real import libvirtd
@@ -51,7 +49,7 @@ class Cluster:
         (self.mount / "web1/web1.xml").write_text(text)
 
     def try_until(self, _waits, nodes, function, *args):
-        if function is system_node.start_libvirt:
+        if function is on_node.start_libvirt:
             self.is_off = False
             return dict.fromkeys(nodes)
         self.asked += nodes
@@ -60,10 +58,10 @@ class Cluster:
     def offer(self, name, question):
         libvirt = self.real if name != NEW else self.nothing if self.is_off else self.new
         here = NodeContext(Runner(), load(self.pillar), name, uri=libvirt._uri)
-        return system_node.offer(here, question)
+        return on_node.offer(here, question)
 
     def plan(self, snapshot=UP, fresh=(NEW,)):
-        problems, notes = master_joining.plan(self.master, None, snapshot, fresh)
+        problems, notes = joining_hosts.plan(self.master, None, snapshot, fresh)
         return texts(problems), notes
 
 
@@ -86,9 +84,9 @@ def cluster(real, pillar, tmp_path, monkeypatch):
     (tmp_path / "web1").mkdir()
     cluster = Cluster(pillar, real, tmp_path)
     monkeypatch.setattr(host, "mounts", lambda: {str(tmp_path): {"type": "ocfs2"}})
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(answers, "before_reading", lambda *_: None)
     monkeypatch.setattr(Nodes, "try_until", cluster.try_until)
-    monkeypatch.setattr(system_node, "_lacks_packages", lambda _: False)
+    monkeypatch.setattr(on_node, "_lacks_packages", lambda _: False)
     cluster.has_vm()
     return cluster
 
@@ -96,7 +94,7 @@ def cluster(real, pillar, tmp_path, monkeypatch):
 def test_an_equal_host_joins_without_the_storage_and_the_networks_of_the_pillar(cluster):
     assert cluster.plan() == ([], [])
     assert cluster.asked == [*OLD, NEW]
-    assert master_joining.check(cluster.master) == [] and len(cluster.asked) == 3
+    assert joining_hosts.check(cluster.master) == [] and len(cluster.asked) == 3
 
 
 @pytest.mark.parametrize(
@@ -130,13 +128,13 @@ def test_a_bare_host_is_judged_in_part_by_the_plan_and_in_full_after_its_package
     cluster.has_vm(machine="pc-q35-99.0")
     note = "ha-host3 is checked against the VMs once it has libvirt, before it joins"
     assert cluster.plan() == ([], [note])
-    assert "no machine type pc-q35-99.0" in master_joining.check(cluster.master)[0]
+    assert "no machine type pc-q35-99.0" in joining_hosts.check(cluster.master)[0]
 
 
 def test_a_host_whose_libvirt_does_not_answer_is_refused(cluster):
     cluster.new = cluster.nothing
     cluster.plan()
-    assert "web1: cannot check the host: 'virsh" in master_joining.check(cluster.master)[0]
+    assert "web1: cannot check the host: 'virsh" in joining_hosts.check(cluster.master)[0]
 
 
 @pytest.mark.slow

@@ -13,23 +13,21 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.deployment.decisions import Deployment, Move, decisions
+from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.run_record import Run
-from kvmha.jobs.system_nodes import Nodes
-from kvmha.migration import system_host, system_node
-from kvmha.migration import system_master as master_migration
-from kvmha.migration.offers import (
-    Offer,
-    Question,
-)
-from kvmha.migration.system_host import Host
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
+from kvmha.operations.deployment.decisions import Deployment, Move, decisions
+from kvmha.operations.vm.migration import on_master as master_migration
+from kvmha.stack.migration import host as migration_host
+from kvmha.stack.migration import on_node
+from kvmha.stack.migration.host import Host
+from kvmha.stack.migration.offers import Offer, Question
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
 from tests.support.observed import observed
 from tests.support.real import libvirtd
 
@@ -76,7 +74,7 @@ class Cluster:
 
     def answer(self, name, question):
         here = NodeContext(Runner(), load(self.pillar), name, uri=self.uri)
-        facts = to_dict(system_node.offer(here, replace(question, targets=())))
+        facts = to_dict(on_node.offer(here, replace(question, targets=())))
         self.programs = here.runner.started
         facts["uuid"] += name
         if name != "ha-host1":
@@ -252,7 +250,7 @@ def test_a_tpm_with_shared_state_needs_a_swtpm_that_hands_over_its_lock(cluster,
     cluster.write(devices="<tpm><backend type='emulator'/></tpm>")
     assert cluster.row() == ["ok", "ok", "ok"], "local state travels with the memory"
     mounts = {"/var/lib/libvirt/swtpm": {"type": "ocfs2"}}
-    monkeypatch.setattr(system_host.host, "mounts", lambda: mounts)
+    monkeypatch.setattr(migration_host.host, "mounts", lambda: mounts)
     able = "cmdarg-migration" in subprocess.getoutput("swtpm socket --print-capabilities")
     problems = "".join(master_migration.matrix(cluster.master())["problems"])
     assert ("on shared storage needs swtpm 0.8, not 0." in problems) is not able
@@ -263,7 +261,7 @@ def test_free_huge_pages_are_given_to_one_vm_only(cluster, monkeypatch, tmp_path
     pages.mkdir(parents=True)
     (pages / "free_hugepages").write_text("40\n")
     (pages / "resv_hugepages").write_text("10\n")
-    monkeypatch.setattr(system_host, "SYS", tmp_path)
+    monkeypatch.setattr(migration_host, "SYS", tmp_path)
     cluster.write("<memoryBacking><hugepages><page size='2048'/></hugepages></memoryBacking>")
     cluster.differs = {"ha-host2": lambda facts: facts.update(memory=1)}
     assert cluster.row() == ["ok", "ok", "ok"]

@@ -10,15 +10,15 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.wait import eventually
-from kvmha.host import system_room as room
-from kvmha.jobs import system_vm_power as power
-from kvmha.operations.vm_snapshot import system_node as snapshots
-from kvmha.salt_adapter.states import converged
-from kvmha.vm_backup.restore import system_node as restores
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.take.system import back_up
-from kvmha.vms.domain import system as vm_files
+from kvmha.jobs.salt_adapter.states import converged
+from kvmha.operations.vm.restore import on_node as restores
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.host import room
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.take.take import back_up
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.domain import system_definition
 from lab import linux_guest
 from tests.conftest import ROOT
 from tests.contract.operations.vm.relocation_site import MINION, NODE, RESTART, opened
@@ -42,7 +42,9 @@ def test_a_vm_with_a_seed_and_a_snapshot_keeps_running(site):
     qemu, byte = site.qemu(), site.byte
     site.edit()
     here = site.here  # until it has moved, all commands find the VM where it is
-    assert not vm_files.plan(site.runner, MINION, here.cluster, here.vm("web1"), live=False)
+    assert not system_definition.plan(
+        site.runner, MINION, here.cluster, here.vm("web1"), live=False
+    )
     snapshots.create(here, "web1", "before")
     site.write()
 
@@ -84,7 +86,7 @@ def test_uefi_and_tpm_need_one_permitted_restart(site):
 @pytest.mark.slow
 def test_a_stopped_vm_keeps_its_backups(site):
     site.create()
-    power.stop(site.here, ("web1",))
+    vm_power.stop(site.here, ("web1",))
     back_up(site.here, "web1")
     history, byte = store.history(site.here.cluster, site.here.vm("web1")), site.byte
     site.edit()
@@ -93,9 +95,9 @@ def test_a_stopped_vm_keeps_its_backups(site):
     assert not site.qemu()
     assert store.history(site.here.cluster, site.here.vm("web1")) == history
 
-    power.start(site.here, ("web1",))
+    vm_power.start(site.here, ("web1",))
     site.write()
-    power.stop(site.here, ("web1",))
+    vm_power.stop(site.here, ("web1",))
     back_up(site.here, "web1")
     later = store.history(site.here.cluster, site.here.vm("web1"))
     for its_history, its_byte in ((history, byte), (later, site.byte)):
@@ -135,19 +137,21 @@ def test_obstacles_are_refused_and_no_empty_disk_is_made(site, monkeypatch):
         site.pillar, "storage", {"filesystems": site.pillar["storage"]["filesystems"][:1]}
     )
     with pytest.raises(Refused, match="that filesystem again"):
-        vm_files.plan(site.runner, MINION, site.here.cluster, site.here.vm("web1"), live=False)
+        system_definition.plan(
+            site.runner, MINION, site.here.cluster, site.here.vm("web1"), live=False
+        )
 
 
 @pytest.mark.slow
 def test_a_vm_that_has_run_during_its_copy_stays(site, monkeypatch):
     def run_briefly(step):
         if step == "cp disk0.qcow2":
-            power.start(site.here, ("web1",))
+            vm_power.start(site.here, ("web1",))
             site.write()
-            power.stop(site.here, ("web1",))
+            vm_power.stop(site.here, ("web1",))
 
     site.create()
-    power.stop(site.here, ("web1",))
+    vm_power.stop(site.here, ("web1",))
     site.edit()
     monkeypatch.setattr(site.runner, "on_step", run_briefly)
     with pytest.raises(KvmhaError, match="has changed while it was copied"):
@@ -161,7 +165,7 @@ def test_a_move_is_killed_after_each_step_and_loses_no_write(site, kind):
     """Each run continues the last one, up to the first step that none has reached."""
     site.create(**{"live": {"seed": SEED}, "restarting": {"heartbeat": "serial"}}.get(kind, {}))
     if kind == "stopped":
-        power.stop(site.here, ("web1",))
+        vm_power.stop(site.here, ("web1",))
     allow, qemu, seen = RESTART if kind == "restarting" else {}, site.qemu(), set()
     site.edit()
     while step := site.deploy_until(lambda name: name not in seen, allow):
@@ -225,4 +229,4 @@ def test_a_linux_guest_takes_its_virtio_seed_from_the_new_folder(site, monkeypat
     site.deploy()
     assert site.qemu() == qemu and not site.folders[1].exists()
     assert f"{site.home}/seed.iso" in site.blocks.run("domblklist", "web1")
-    assert not vm_files.pending(site.runner, site.here.cluster)
+    assert not system_definition.pending(site.runner, site.here.cluster)

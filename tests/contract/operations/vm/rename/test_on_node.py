@@ -8,18 +8,18 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.deployment.system_waiting import without_xml
-from kvmha.jobs import system_vm_power as power
-from kvmha.operations.vm_rename.system_node import plan_rename, rename
-from kvmha.operations.vm_snapshot import system_node as snapshots
-from kvmha.resources import system as resources
-from kvmha.vm_backup import system_node as backups
-from kvmha.vm_backup.restore import system_node as restores
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vm_backup.take.system import back_up
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import overlays
-from kvmha.vms.domain import system as vm_domain
+from kvmha.operations.deployment.system_waiting import without_xml
+from kvmha.operations.vm.rename.on_node import plan_rename, rename
+from kvmha.operations.vm.restore import on_node as restores
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.vm_backup import on_node as backups
+from kvmha.stack.vm_backup.take.take import back_up
+from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain import system_definition as vm_domain
 from tests.contract.operations.vm.relocation_site import MINION, opened
 
 pytestmark = [pytest.mark.timeout(1800), pytest.mark.filterwarnings("ignore:.*fork")]
@@ -104,19 +104,19 @@ def test_a_stopped_vm_keeps_its_backups_uefi_variables_and_tpm(site):
     disks = [{"file": "disk0.qcow2", "size": "1MiB", "bus": "sata"}]
     settings = {"os": {"firmware": "efi"}, "devices": TPM}
     site.create(domain=settings, memory="64MiB", machine="q35", disks=disks)
-    power.stop(site.here, ("web1",))
+    vm_power.stop(site.here, ("web1",))
     back_up(site.here, "web1")
     state, variables = "tpm/tpm2/tpm2-00.permall", (site.home / "web1_VARS.fd").stat().st_ino
     certificate = (site.home / state).read_bytes().partition(b"swtpm-localca")[2][:400]
     home = edit(site)
     run(site)
     assert not site.qemu()
-    power.start(site.here, ("wiki",))
+    vm_power.start(site.here, ("wiki",))
     assert_renamed(site, site.byte)
     assert certificate and certificate in (home / state).read_bytes()
     assert (home / "wiki_VARS.fd").stat().st_ino == variables
 
-    power.stop(site.here, ("wiki",))
+    vm_power.stop(site.here, ("wiki",))
     (old,) = backups.listing(site.here, ("wiki",)).backups
     assert (old.vm, old.error, old.is_foreign) == ("wiki", "", False)
     with pytest.raises(Refused, match="web1 was renamed to wiki"):

@@ -6,12 +6,11 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.wait import eventually
-from kvmha.operations.vm_restart import system_node as restart
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as build
-from kvmha.resources import retries
-from kvmha.resources import system as resources
+from kvmha.operations.vm.restart import on_node as restart
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired, retries
+from kvmha.stack.resources import system_apply as resources
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.cluster_of_one import Inside, started
 from tests.support.real.simulated import Simulated
@@ -23,7 +22,7 @@ def node():
     cib = {"properties": {"stonith-enabled": False}, "resources": [resource]}
     with started() as pid:
         inside = Inside(pid)
-        resources.apply(inside, build.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
+        resources.apply(inside, desired.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(inside, 120)
         yield inside
 

@@ -15,17 +15,17 @@ from types import SimpleNamespace
 
 import pytest
 
-from kvmha.config_backup import system_restore as config_restore
-from kvmha.config_backup.system import NodeConfig
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.deployment import system_waiting
-from kvmha.host.system_processes import handles, link, processes
-from kvmha.vm_backup.restore import system_node, system_stop, system_volumes
-from kvmha.vm_backup.transfer import system_load
-from kvmha.vms.domain import format as domain
-from kvmha.vms.tasks.record import RESTORE
-from kvmha.vms.tasks.system import running
+from kvmha.operations.cluster.config_backup import restore as config_restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.deployment import system_waiting
+from kvmha.operations.vm.restore import on_node, stop, volumes
+from kvmha.stack.host.processes import handles, link, processes
+from kvmha.stack.vm_backup.transfer import load as transfer_load
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.tasks.record import RESTORE
+from kvmha.stack.vms.tasks.tasks import running
 from tests.contract.operations.vm.restore.test_on_node import FULL, WEB1, data_of, deployed, rebuild  # noqa: F401
 from tests.support.real import disks
 from tests.support.real.saved_vms import after_each
@@ -36,7 +36,7 @@ FORKS = multiprocessing.get_context("fork")
 
 def test_two_restores_copy_at_once_and_a_third_of_the_same_name_is_refused(site, monkeypatch):
     meeting = FORKS.Barrier(3, timeout=60)
-    after_each(monkeypatch, system_node, "_prepare", lambda: (meeting.wait(), meeting.wait()))
+    after_each(monkeypatch, on_node, "_prepare", lambda: (meeting.wait(), meeting.wait()))
     requests = ({}, {"to": "web2", "backup": FULL})
     jobs = [FORKS.Process(target=site.restore, args=["web1"], kwargs=it) for it in requests]
     for job in jobs:
@@ -56,13 +56,13 @@ def node(site, monkeypatch):
     """Return the flags of this node in a stand-in Pacemaker, which has web1 stopped."""
     flags, resource = defaultdict(bool), defaultdict(bool, id="vm-web1", managed=True)
     status = {"quorate": True, "nodes": {site.here.node: flags}, "resources": [resource]}
-    monkeypatch.setattr(system_stop.pacemaker, "status", lambda _: status)
+    monkeypatch.setattr(stop.pacemaker, "status", lambda _: status)
     for step in ("plan_stop", "stop"):
-        monkeypatch.setattr(system_node.vm_power, step, lambda *_: Plan())
+        monkeypatch.setattr(on_node.vm_power, step, lambda *_: Plan())
     return flags
 
 
-@pytest.mark.parametrize("step", [(system_node, "_prepare"), (system_node.vm_power, "stop")])
+@pytest.mark.parametrize("step", [(on_node, "_prepare"), (on_node.vm_power, "stop")])
 def test_a_node_in_standby_gives_up_no_data(site, node, monkeypatch, step):
     after_each(monkeypatch, *step, lambda: node.update(standby=True))
     with pytest.raises(Refused, match="ha-host1 is leaving service; web1 still has its data"):
@@ -79,20 +79,20 @@ def test_the_stop_of_its_volume_makes_a_restore_close_it(site, changed, tmp_path
     def load(task, *args, **keys):
         if Path(args[2]).is_block_device():
             begin("stop", "lv-vg-a:1")
-        system_load.load(task, *args, **keys)
+        transfer_load.load(task, *args, **keys)
 
     agent = tmp_path / "LVM-activate"
     agent.write_text("#!/bin/sh\nread line\n")
     agent.chmod(0o700)
-    monkeypatch.setattr(system_volumes, "_volumes", lambda *_: ["lv-vg-a-clone"])
+    monkeypatch.setattr(volumes, "_volumes", lambda *_: ["lv-vg-a-clone"])
     with disks.loop(disks.sparse(tmp_path / "lun", disks.MIB)) as device, ExitStack() as stack:
         rebuild(site, changed(WEB1, {"disks[0]": {"device": device, "size": "1MiB"}}))
         site.deploy("web1")
         begin("monitor", "lv-vg-a")
         begin("stop", "lv-vg-ab")
-        after_each(monkeypatch, system_load, "_zero_rest", lambda: FORKS.Event().wait(1.2))
+        after_each(monkeypatch, transfer_load, "_zero_rest", lambda: FORKS.Event().wait(1.2))
         site.restore("web1", cluster="alpha")
-        monkeypatch.setattr(system_node, "load", load)
+        monkeypatch.setattr(on_node, "load", load)
         with pytest.raises(Refused, match="Pacemaker is stopping lv-vg-a on ha-host1"):
             site.restore("web1", cluster="alpha")
         assert device not in {link(it) for process in processes() for it in handles(process)}
@@ -101,11 +101,11 @@ def test_the_stop_of_its_volume_makes_a_restore_close_it(site, changed, tmp_path
 @pytest.mark.usefixtures("node")
 def test_a_restore_waits_for_no_change_of_the_cib_while_it_writes(site, monkeypatch):
     events, hours = [], itertools.count(step=3600)
-    monkeypatch.setattr(system_volumes, "time", SimpleNamespace(time=lambda: next(hours)))
-    monkeypatch.setattr("kvmha.vms.tasks.system._CHECK_SECONDS", 0)
-    monkeypatch.setattr(system_volumes, "_volumes", lambda *_: ["lv-vg-a"])
-    monkeypatch.setattr(system_volumes, "transition", lambda *_: events.append("change"))
-    after_each(monkeypatch, system_node, "load", lambda: events.append("write"))
+    monkeypatch.setattr(volumes, "time", SimpleNamespace(time=lambda: next(hours)))
+    monkeypatch.setattr("kvmha.stack.vms.tasks.tasks._CHECK_SECONDS", 0)
+    monkeypatch.setattr(volumes, "_volumes", lambda *_: ["lv-vg-a"])
+    monkeypatch.setattr(volumes, "transition", lambda *_: events.append("change"))
+    after_each(monkeypatch, on_node, "load", lambda: events.append("write"))
     site.restore("web1", delete_first=True)
     assert events == ["change", "write", "write", "change"]
 

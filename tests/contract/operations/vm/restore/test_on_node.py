@@ -11,16 +11,16 @@ from lxml import etree
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
-from kvmha.host import system as host
-from kvmha.vm_backup.restore import system_stop
-from kvmha.vm_backup.store import system as store
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import system as domain_system
-from kvmha.vms.domain.desired import domain_uuid
-from kvmha.vms.domain.identity import derived_mac
-from kvmha.vms.snapshots import system_catalogue as catalogue
-from kvmha.vms.snapshots.format_catalogue import Catalogue, Saved
-from kvmha.vms.system_disks import note_install
+from kvmha.operations.vm.restore import stop
+from kvmha.stack.host import host
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import system_definition as domain_system
+from kvmha.stack.vms.domain.desired import domain_uuid
+from kvmha.stack.vms.domain.identity import derived_mac
+from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.snapshots.format_catalogue import Catalogue, Saved
+from kvmha.stack.vms.vm_disks import note_install
 from tests.support.real import disks
 from tests.support.real.disks import MIB, run
 from tests.support.real.saved_vms import Site, reseal, tree
@@ -49,8 +49,8 @@ def deployed(example, changed, tmp_path, monkeypatch):
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
     monkeypatch.setattr(domain_system, "_runs_here", lambda *_: False)
     monkeypatch.setattr(domain_system.system_offers, "gather", lambda *_: {})
-    monkeypatch.setattr(system_stop.pacemaker, "status", lambda _: {})
-    monkeypatch.setattr(system_stop, "guests", tuple)
+    monkeypatch.setattr(stop.pacemaker, "status", lambda _: {})
+    monkeypatch.setattr(stop, "guests", tuple)
     changes = {"storage.filesystems[0].mount": str(mount), "vms": [WEB1], "validate": {}}
     site = Site(changed(example("demo"), changes | {"vm_backups.directory": f"{tmp_path}/nas"}))
     site.deploy("web1")
@@ -196,7 +196,7 @@ def test_other_disks_than_the_backups_are_refused(site, changed):
 
 def test_snapshots_stand_in_the_way_of_a_restore_in_place_only(site):
     here = site.here
-    catalogue.write(here.cluster, here.vm("web1"), Catalogue((Saved("before", 1, 0.0),)))
+    catalogues.write(here.cluster, here.vm("web1"), Catalogue((Saved("before", 1, 0.0),)))
     with pytest.raises(Refused, match="web1 has snapshots: before"):
         site.preview("web1")
     assert site.preview("web1", to="web2")

@@ -12,15 +12,16 @@ import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.host.system_room import NoRoom
-from kvmha.vm_backup.restore import system_node, system_stop
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.transfer.system_load import Damaged
-from kvmha.vm_backup.transfer.system_nbd import served
-from kvmha.vms.domain import format as domain
-from kvmha.vms.system_lock import ask_to_end
-from kvmha.vms.tasks.record import CANCELLED, RESTORE
-from kvmha.vms.tasks.system import Cancelled, latest
+from kvmha.operations.vm.restore import on_node
+from kvmha.operations.vm.restore import stop as restore_stop
+from kvmha.stack.host.room import NoRoom
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.transfer.load import Damaged
+from kvmha.stack.vm_backup.transfer.nbd import served
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.lock import ask_to_end
+from kvmha.stack.vms.tasks.record import CANCELLED, RESTORE
+from kvmha.stack.vms.tasks.tasks import Cancelled, latest
 from tests.contract.operations.vm.restore.test_on_node import FULL, LATER, backup, data_of, deployed  # noqa: F401
 from tests.support.real import disks
 from tests.support.real.disks import MIB, run
@@ -52,7 +53,7 @@ def test_a_vm_that_does_not_fit_twice_gives_up_its_disks_after_the_verification(
         site.restore("web1", delete_first=True)
     assert tree(folder) == before
     layer.write_bytes(intact)
-    after_each(monkeypatch, system_node, "load", lambda: kept.append([*folder.glob("system*")]))
+    after_each(monkeypatch, on_node, "load", lambda: kept.append([*folder.glob("system*")]))
     kept = []
     site.restore("web1", delete_first=True)
     assert data_of(site, "web1") == {2} and kept == [[], []]
@@ -66,7 +67,7 @@ def test_a_success_is_told_even_after_a_repetition_that_was_cancelled_without_ha
     site.restore("web1")
     assert f"restored from backup {LATER}" in latest(str(folder), RESTORE).outcome
     before = tree(folder)
-    after_each(monkeypatch, system_node, "load", lambda: ask_to_end(str(folder), "by a test"))
+    after_each(monkeypatch, on_node, "load", lambda: ask_to_end(str(folder), "by a test"))
     with pytest.raises(Cancelled):
         site.restore("web1")
     assert tree(folder) == before and latest(str(folder), RESTORE).state == CANCELLED
@@ -82,7 +83,7 @@ def test_a_clone_keeps_its_backup_from_expiry_and_only_children_touch_the_nas(si
         return lambda path, *args, **keys: paths.append(str(path)) or call(path, *args, **keys)
 
     paths = []
-    after_each(monkeypatch, system_node, "load", expire)
+    after_each(monkeypatch, on_node, "load", expire)
     for name in ("open", "stat", "lstat", "listdir", "scandir"):
         monkeypatch.setattr(os, name, noting(getattr(os, name)))
     site.restore("web1", to="web2")
@@ -135,7 +136,7 @@ def test_a_disk_that_was_converted_and_moved_is_restored_as_it_is_now(site, chan
 
 
 def test_a_qemu_that_pacemaker_does_not_know_prevents_the_exchange(site, monkeypatch):
-    monkeypatch.setattr(system_stop, "_UNLOCK_SECONDS", 0)
+    monkeypatch.setattr(restore_stop, "_UNLOCK_SECONDS", 0)
     file = {"driver": "file", "filename": str(site.folder("web1") / "system.raw")}
     with (
         served(site.here.runner, {"driver": "raw", "file": file}),
@@ -154,15 +155,15 @@ def test_a_half_restored_vm_is_not_deployed_and_starts_when_it_is_whole(site, mo
     stop = Plan((Change(Action.RUN, "vm:web1", None, "shut down", Disruption.RESOURCE_RESTART),))
     resource = defaultdict(bool, id="vm-web1", managed=True)
     status = {"quorate": True, "nodes": {}, "resources": [resource]}
-    monkeypatch.setattr(system_stop.pacemaker, "status", lambda _: status)
-    monkeypatch.setattr(system_node.vm_power, "plan_stop", lambda *_: Plan() if seen else stop)
-    monkeypatch.setattr(system_node.vm_power, "stop", noting("stop"))
-    monkeypatch.setattr(system_node.vm_power, "start", noting("start"))
+    monkeypatch.setattr(restore_stop.pacemaker, "status", lambda _: status)
+    monkeypatch.setattr(on_node.vm_power, "plan_stop", lambda *_: Plan() if seen else stop)
+    monkeypatch.setattr(on_node.vm_power, "stop", noting("stop"))
+    monkeypatch.setattr(on_node.vm_power, "start", noting("start"))
     with monkeypatch.context() as crash:
-        after_each(crash, system_node.files, "rename", lambda: 1 / 0)
+        after_each(crash, on_node.files, "rename", lambda: 1 / 0)
         with pytest.raises(ZeroDivisionError):
             site.restore("web1")
-    monkeypatch.setattr(system_node.vm_power, "stop", lambda *_: Plan())
+    monkeypatch.setattr(on_node.vm_power, "stop", lambda *_: Plan())
     with pytest.raises(KvmhaError, match=f"not finished.*restore_vm web1 backup={LATER}"):
         site.deploy("web1")
     site.restore("web1")

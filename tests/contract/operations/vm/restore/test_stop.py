@@ -8,9 +8,9 @@ from types import SimpleNamespace
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.vm_backup.restore import system_stop as stop
-from kvmha.vms.tasks.record import RESTORE
-from kvmha.vms.tasks.system import running
+from kvmha.operations.vm.restore import stop
+from kvmha.stack.vms.tasks.record import RESTORE
+from kvmha.stack.vms.tasks.tasks import running
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 

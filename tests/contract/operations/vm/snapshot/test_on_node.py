@@ -13,18 +13,16 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.host import system_room
-from kvmha.operations.vm_snapshot import system_node as node
-from kvmha.vms import system_leftovers as leftovers
-from kvmha.vms import system_running_disks as running_disks
-from kvmha.vms.domain import format as domain_format
-from kvmha.vms.domain import overlays, system_live
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.snapshots import system_checks, system_guest
-from kvmha.vms.snapshots import system_layers as layers
-from kvmha.vms.system_lock import ask_to_end
-from kvmha.vms.tasks.record import BACKUP, RESTORE
+from kvmha.operations.vm.snapshot import on_node as node
+from kvmha.stack.host import room
+from kvmha.stack.vms import leftovers, running_disks
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import overlays, system_definition, system_live
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.lock import ask_to_end
+from kvmha.stack.vms.snapshots import checks, layers
+from kvmha.stack.vms.snapshots import guest as snapshots_guest
+from kvmha.stack.vms.tasks.record import BACKUP, RESTORE
 from tests.contract.stack.vms.tasks.test_tasks import working
 from tests.contract.stack.vms.test_running_disks import MINION
 from tests.support.real.snapshot_site import opened
@@ -67,7 +65,7 @@ def written(site) -> set[int]:
 
 def assert_deployed(site) -> None:
     spec, libvirt = site.spec, Libvirt(Runner(), site.uri)
-    assert not vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False).text()
+    assert not system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False).text()
     assert not running_disks.plan(site.blocks, spec)
     assert not system_live.compare(libvirt, spec, spec.vms[0], planned=True).outstanding
 
@@ -125,30 +123,30 @@ def test_a_deployment_leaves_out_a_vm_that_is_restored_and_ends_a_backup(site, m
     monkeypatch.setitem(site.vm, "memory", "512MiB")
     spec, xml = site.spec, site.xml.read_text()
     with working(site.home, BACKUP):
-        todo = vm_files.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+        todo = system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False)
         assert "web1 is busy with a backup on a, which is cancelled" in todo.impact
     with working(site.home, RESTORE):
-        done = vm_files.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
+        done = system_definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
         assert done.text() == "# web1 is left out, because it is busy with a restore on a"
-        assert vm_files.not_done(spec, spec.vms[0], runs=True) == list(done.notes)
+        assert system_definition.not_done(spec, spec.vms[0], runs=True) == list(done.notes)
     assert site.xml.read_text() == xml
 
 
 def test_a_snapshot_leaves_the_reserve_and_a_revert_may_use_it(site, monkeypatch):
-    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (8 * MIB, 16 * MIB))
-    with pytest.raises(system_room.NoRoom, match="the snapshot of web1 needs"):
+    monkeypatch.setattr(room, "_free_and_reserve", lambda _: (8 * MIB, 16 * MIB))
+    with pytest.raises(room.NoRoom, match="the snapshot of web1 needs"):
         node.create(site.here, "web1", "five")
     assert not site.catalogue().begun and node.plan_revert(site.here, "web1", "four")
-    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (0, 16 * MIB))
-    with pytest.raises(system_room.NoRoom, match=r"reverting web1 needs \dMiB in"):
+    monkeypatch.setattr(room, "_free_and_reserve", lambda _: (0, 16 * MIB))
+    with pytest.raises(room.NoRoom, match=r"reverting web1 needs \dMiB in"):
         node.plan_revert(site.here, "web1", "four")
 
 
 def test_a_merge_needs_room_for_all_disks_together(site, monkeypatch):
     layer = site.catalogue().find("four").layer
-    sizes = dict(system_checks.growth(node._machine(site.here, "web1"), layer)).values()
-    monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (max(sizes) + MIB, MIB))
-    with pytest.raises(system_room.NoRoom, match="merging four of web1 needs"):
+    sizes = dict(checks.growth(node._machine(site.here, "web1"), layer)).values()
+    monkeypatch.setattr(room, "_free_and_reserve", lambda _: (max(sizes) + MIB, MIB))
+    with pytest.raises(room.NoRoom, match="merging four of web1 needs"):
         node.plan_delete(site.here, "web1", "four")
 
 
@@ -158,9 +156,9 @@ def test_a_merge_that_is_ended_leaves_the_guest_running_on_all_its_data(site, mo
         if cause == "cancelled":
             ask_to_end(str(site.home), "by a test")
         else:
-            monkeypatch.setattr(system_room, "_free_and_reserve", lambda _: (0, MIB))
+            monkeypatch.setattr(room, "_free_and_reserve", lambda _: (0, MIB))
 
-    monkeypatch.setattr(system_guest.Blocks, "_is_mirrored", never_ready)
+    monkeypatch.setattr(snapshots_guest.Blocks, "_is_mirrored", never_ready)
     with pytest.raises(KvmhaError, match=cause):
         node.delete(site.here, "web1", "four")
     assert not site.blocks.progress("web1", "vda") and not site.guest.is_suspended()
@@ -172,7 +170,7 @@ def test_an_aborted_deletion_is_finished_only_by_its_own_command(site, monkeypat
         guest.run("blockjob", "web1", target, "--abort")
 
     with monkeypatch.context() as patch:
-        patch.setattr(system_guest.Guest, "pivot", abort)
+        patch.setattr(snapshots_guest.Guest, "pivot", abort)
         with pytest.raises(KvmhaError, match=r"ended early.*delete_snapshot web1 four"):
             node.delete(site.here, "web1", "four")
     with pytest.raises(Refused, match="the deletion of four has begun"):

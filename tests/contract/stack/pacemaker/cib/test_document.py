@@ -8,9 +8,9 @@ import pytest
 from lxml import etree
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import system as resources
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import system_apply as resources
 from tests.conftest import ROOT
 from tests.fuzz import cibs, report
 from tests.support import round_trip

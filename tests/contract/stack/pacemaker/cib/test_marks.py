@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.wait import eventually
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_archive as cib_archive
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources_system
+from kvmha.stack.pacemaker import archive as pacemaker_archive
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources_system
 from tests.support.real.cluster_of_one import Inside, started
 
 SPEC = {
@@ -108,7 +108,7 @@ def unwritten(node):
 
 @pytest.fixture(autouse=True)
 def archive(node, monkeypatch):
-    monkeypatch.setattr(cib_archive, "FOLDER", folder(node))
+    monkeypatch.setattr(pacemaker_archive, "FOLDER", folder(node))
 
 
 def wanted(**meta):
@@ -118,7 +118,7 @@ def wanted(**meta):
         resources = [{**first, "meta": meta}, *others]
         spec = {**SPEC, "cib": {**SPEC["cib"], "resources": resources}}
     part = load_part(spec)
-    return build.of_words(part.cib, unmanaged=part.unmanaged)
+    return desired.of_words(part.cib, unmanaged=part.unmanaged)
 
 
 @pytest.mark.parametrize("name", DONE)
@@ -164,7 +164,7 @@ def test_the_cib_as_a_file_tells_no_age(node, tmp_path):
 
 
 def test_without_the_archive_a_stop_tells_its_age(node, monkeypatch):
-    monkeypatch.setattr(cib_archive, "FOLDER", Path("/nonexistent"))
+    monkeypatch.setattr(pacemaker_archive, "FOLDER", Path("/nonexistent"))
     texts = [mark["text"] for mark in resources_system.marks(node, wanted())]
     assert re.search(r"age unknown, last stopped \d+ s ago", texts[_place(texts, "web was")])
     assert "age unknown)" in texts[_place(texts, "db was set")]

@@ -6,10 +6,10 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pillar import load
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 
 NODES = '<nodes><node id="1" uname="ha-host1"/><node id="2" uname="ha-host2"/></nodes>'
 
@@ -23,7 +23,7 @@ def apply(example, changed, tmp_path):
     def run(node):
         nodes = [node | {"attributes": {"rack": "b"}}]
         spec = load(changed(example("lab"), {"cib": {"nodes": nodes}}))
-        resources.apply(Runner(), build.build(spec, "external/sbd"), cib_file=str(path))
+        resources.apply(Runner(), desired.build(spec, "external/sbd"), cib_file=str(path))
         found = cib.parse(path.read_text()).iterfind("configuration/nodes/node")
         return {item.get("uname"): (item.get("id"), *item.xpath("*/*/@value")) for item in found}
 

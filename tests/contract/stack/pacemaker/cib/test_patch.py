@@ -9,13 +9,13 @@ import pytest
 from lxml import etree
 
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import patch as cib_patch
-from kvmha.pacemaker.cib.match import printed
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
-from kvmha.resources import system as resources
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import patch as cib_patch
+from kvmha.stack.pacemaker.cib.match import printed
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources import system_apply as resources
 from tests.conftest import ROOT
 from tests.support.real.cluster_of_one import Inside, started
 
@@ -102,7 +102,7 @@ def test_hundreds_of_objects_go_into_a_running_cluster_by_one_patch():
         for count in (60, 400):  # the second among those that are there
             part = load_part({"cib": dummies(count)})
             runner = Inside(pid)
-            done, left = resources.apply(runner, build.of_words(part.cib))
+            done, left = resources.apply(runner, desired.of_words(part.cib))
             assert done and not left
             assert runner.started <= 4
             text = pacemaker.query(Inside(pid)) or ""
@@ -111,7 +111,7 @@ def test_hundreds_of_objects_go_into_a_running_cluster_by_one_patch():
                 for primitive in cib.parse(text).iterfind(".//resources/primitive")
             ]
             assert ids == [f"r{n}" for n in range(count)]
-        fewer = build.of_words(load_part({"cib": dummies(2)}).cib, unmanaged="remove")
+        fewer = desired.of_words(load_part({"cib": dummies(2)}).cib, unmanaged="remove")
         resources.apply(Inside(pid), fewer)
         text = pacemaker.query(Inside(pid)) or ""
         assert len(cib.parse(text).findall(".//resources/primitive")) == 2

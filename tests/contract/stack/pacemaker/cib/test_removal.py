@@ -11,9 +11,9 @@ from lxml import etree
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import document as cib
-from kvmha.resources import system as resources
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.resources import system_apply as resources
 from tests.contract.stack.pacemaker.cib.test_document import VALID, names
 from tests.support import round_trip, taken_out
 from tests.unit.stack.pacemaker.cib.test_merge import LONG, examples

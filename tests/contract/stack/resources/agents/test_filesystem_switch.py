@@ -10,19 +10,18 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Disruption
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_cib
-from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.schema import Cib
-from kvmha.pillar import load
-from kvmha.resources import storage
-from kvmha.resources import system as resources_system
-from kvmha.resources.agents import switch, system_switch
-from kvmha.resources.agents.filesystem import AGENT, SCRIPT, STOCK
-from kvmha.resources.agents.system import FOLDER
-from kvmha.resources.desired import of_words
-from kvmha.resources.parts import after, clone, op, values
-from kvmha.storage.schema import Filesystem
+from kvmha.model.cib import Cib
+from kvmha.model.storage import Filesystem
+from kvmha.stack.pacemaker import live_cib, pacemaker
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import storage
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources.agents import switch, system_switch
+from kvmha.stack.resources.agents.filesystem import AGENT, SCRIPT, STOCK
+from kvmha.stack.resources.agents.system_install import FOLDER
+from kvmha.stack.resources.desired import of_words
+from kvmha.stack.resources.parts import after, clone, op, values
 from tests.support.real import mounts
 from tests.support.real.cluster_of_three import HOSTS, VERSIONS, started, until
 
@@ -139,7 +138,7 @@ def test_the_next_deployment_finishes_an_interrupted_switch(three):
         install(three, host)
     base = pacemaker.require_cib(three.on())
     switch.begin(root := parse(base), switch.edit(base, desired(AGENT)), 2**31)
-    assert system_cib.send(three.on(), base, text_of(root))
+    assert live_cib.send(three.on(), base, text_of(root))
     assert "interrupted" in deploy(three, AGENT).text()
     assert_switched_and_undisturbed(three)
 

@@ -17,19 +17,18 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
 from kvmha.core.xml_text import text_of
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker import system_cib
-from kvmha.pacemaker.cib.document import parse
-from kvmha.pacemaker.schema import Cib
-from kvmha.pillar import load, load_part
-from kvmha.resources import retries, storage
-from kvmha.resources import system as resources
-from kvmha.resources import system as resources_system
-from kvmha.resources.agents import switch, system_switch
-from kvmha.resources.agents.system import install
-from kvmha.resources.agents.virtual_domain import AGENT, STOCK
-from kvmha.resources.desired import of_words
-from kvmha.resources.parts import clone
+from kvmha.model.cib import Cib
+from kvmha.stack.pacemaker import live_cib, pacemaker
+from kvmha.stack.pacemaker.cib.document import parse
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import retries, storage
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources.agents import switch, system_switch
+from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.resources.agents.virtual_domain import AGENT, STOCK
+from kvmha.stack.resources.desired import of_words
+from kvmha.stack.resources.parts import clone
 from tests.conftest import ROOT
 from tests.pieces.pillars import one_vm
 from tests.support.real.cluster_of_one import Inside, inside, started
@@ -172,7 +171,7 @@ def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
 def begin(node, edited, until):
     base = pacemaker.query(node)
     switch.begin(root := parse(base), edited, until)
-    assert system_cib.send(node, base, text_of(root))
+    assert live_cib.send(node, base, text_of(root))
 
 
 def test_the_next_run_continues_a_switch_whose_host_died(node):

@@ -12,9 +12,9 @@ import pytest
 from lxml import etree
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pacemaker.cib import ids as cib_ids
-from kvmha.pacemaker.desired_xml import encode
-from kvmha.pillar import load, load_part
+from kvmha.stack.pacemaker.cib import ids
+from kvmha.stack.pacemaker.desired_xml import encode
+from kvmha.stack.pillar import load, load_part
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
 TOLD = {"ORDER_CIRCLE", "COLOCATION_CONTRADICTS", "COLOCATION_NOWHERE"}
@@ -121,7 +121,7 @@ def laid_out(cib, file):
         ' admin_epoch="0" have-quorum="1" dc-uuid="1"/>'
     )
     configuration = encode(part.cib, "configuration")
-    cib_ids.fill(configuration, ())
+    ids.fill(configuration, ())
     root.append(configuration)
     nodes = etree.Element("nodes")
     configuration.insert(1, nodes)

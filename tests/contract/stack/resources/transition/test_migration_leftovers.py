@@ -10,8 +10,8 @@ import pytest
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import pause
-from kvmha.resources.transition import steering
-from kvmha.resources.transition.outcome import MigrationFailed
+from kvmha.stack.resources.transition import steering
+from kvmha.stack.resources.transition.outcome import MigrationFailed
 from tests.contract.agents import test_migration_failures as failures
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 

@@ -9,16 +9,16 @@ import pytest
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.host import system as host
-from kvmha.host.desired_packages import unavailable
-from kvmha.host.platforms import SLES_15_SP6, SLES_15_SP7
-from kvmha.pacemaker.cib import document, merge
-from kvmha.pillar import load
-from kvmha.resources import desired as cib
-from kvmha.storage import system_platform
-from kvmha.storage.gfs2 import desired as build
-from kvmha.storage.gfs2 import system as gfs2
+from kvmha.stack.disks import blockdev
+from kvmha.stack.host import host
+from kvmha.stack.host.desired_packages import unavailable
+from kvmha.stack.host.platforms import SLES_15_SP6, SLES_15_SP7
+from kvmha.stack.pacemaker.cib import document, merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
+from kvmha.stack.storage import platform
+from kvmha.stack.storage.gfs2 import desired as gfs2_desired
+from kvmha.stack.storage.gfs2 import gfs2
 from tests.support.real import disks
 
 SIZE = 300 * disks.MIB
@@ -83,7 +83,7 @@ def test_mkfs_killed_anywhere_is_begun_again_without_consent(tmp_path, spec_for)
     counted = disks.sparse(tmp_path / "counted", SIZE)
     spec = spec_for(counted)
     log = f"{counted}.strace"
-    command = build.mkfs(spec, spec.storage.filesystems[0], SIZE)
+    command = gfs2_desired.mkfs(spec, spec.storage.filesystems[0], SIZE)
     disks.run("strace", "-o", log, "-e", "trace=pwritev,pwrite64", *command)
     with open(log) as stream:  # noqa: PTH123
         calls = [line.partition("(")[0] for line in stream]
@@ -112,9 +112,15 @@ def test_journals_are_added_where_it_is_mounted_and_never_taken_away(disk, spec_
     )
     item = more.storage.filesystems[0]
     observed = dataclasses.replace(gfs2._observe(Runner(), item), mounted=True)
-    todo = build.plan(more, item, observed)
+    todo = gfs2_desired.plan(more, item, observed)
     assert todo.text() == f"~ gfs2:{disk}:journals: 3 -> 5"
-    assert build.jadd(item, observed.volume) == ["gfs2_jadd", "-q", "-j", "2", "/srv/vmstore"]
+    assert gfs2_desired.jadd(item, observed.volume) == [
+        "gfs2_jadd",
+        "-q",
+        "-j",
+        "2",
+        "/srv/vmstore",
+    ]
     fewer = spec_for(disk, max_nodes=3)
     apply(spec_for(disk, max_nodes=5))
     assert not plan(fewer)
@@ -148,19 +154,19 @@ def test_status_tells_what_the_disk_carries(disk, spec_for):
 
 def test_sles_15_sp6_refuses_new_gfs2_and_only_notes_an_existing_one(disk, spec_for, monkeypatch):
     def refused(spec):
-        return unavailable(SLES_15_SP6, spec, system_platform.tolerated(SLES_15_SP6, spec))
+        return unavailable(SLES_15_SP6, spec, platform.tolerated(SLES_15_SP6, spec))
 
     spec = spec_for(disk)
     assert refused(spec)
-    assert not system_platform.notes(SLES_15_SP6, spec)
+    assert not platform.notes(SLES_15_SP6, spec)
     gfs2.apply(Runner(), spec, "vmstore")
     assert not refused(spec)  # on a host that is yet to join
     assert refused(spec_for(disk, cluster="other"))
-    assert "only from SLES 15 SP7" in system_platform.notes(SLES_15_SP6, spec)[0]
-    assert not system_platform.notes(SLES_15_SP7, spec)
+    assert "only from SLES 15 SP7" in platform.notes(SLES_15_SP6, spec)[0]
+    assert not platform.notes(SLES_15_SP7, spec)
 
     lost = spec_for("/dev/disk/by-id/scsi-lost")
     assert refused(lost)
-    running = merge.edit(document.EMPTY, cib.build(lost, "external/sbd"))[0]
+    running = merge.edit(document.EMPTY, desired.build(lost, "external/sbd"))[0]
     monkeypatch.setattr(host, "cib", lambda: running)
     assert not refused(lost)  # on a node that has lost its SAN

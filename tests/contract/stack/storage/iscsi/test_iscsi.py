@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.storage.iscsi.system import NODES
+from kvmha.stack.storage.iscsi.iscsi import NODES
 from tests.conftest import ROOT
 
 IQN = "iqn.2026-11.lab.kvmha:san"
@@ -21,11 +21,11 @@ FOLDERS = ("etc", "var/lib/iscsi")
 _BEGIN = """
 import json, sys
 sys.path[:0] = [{library!r}]
-from kvmha.storage.iscsi import desired as build
+from kvmha.stack.storage.iscsi import desired as build
 from kvmha.core.errors import KvmhaError
-from kvmha.pillar import load
-from kvmha.storage.iscsi import system as iscsi
-from kvmha.storage.multipath import system as multipath
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.iscsi import iscsi
+from kvmha.stack.storage.multipath import multipath
 from kvmha.core.runner import Runner
 from pathlib import Path
 spec, secrets = load(json.loads({pillar!r})), json.loads({secrets!r})

@@ -8,10 +8,9 @@ from kvmha.core import consent
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.pillar import load
-from kvmha.storage.local import desired as build
-from kvmha.storage.local import system as filesystem
+from kvmha.stack.disks import blockdev
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.local import desired, local
 from tests.support.real import disks
 
 SIZE = 320 * disks.MIB
@@ -28,7 +27,7 @@ def disk(tmp_path):
     return disks.sparse(tmp_path / "disk", SIZE)
 
 
-@pytest.fixture(params=build.KINDS)
+@pytest.fixture(params=desired.KINDS)
 def spec_for(request, example, changed):
     def make(disk, consent=(), name="vmstore"):
         changes = {
@@ -43,12 +42,12 @@ def spec_for(request, example, changed):
 
 
 def plan(spec):
-    return filesystem.plan(Runner(), spec, spec.storage.filesystems[0].name)
+    return local.plan(Runner(), spec, spec.storage.filesystems[0].name)
 
 
 def apply(spec, expect=None, runner=None):
     name = spec.storage.filesystems[0].name
-    return filesystem.apply(runner or Runner(), spec, name, expect)
+    return local.apply(runner or Runner(), spec, name, expect)
 
 
 def test_a_blank_disk_becomes_the_filesystem(disk, spec_for):

@@ -9,11 +9,11 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
-from kvmha.deployment.stages import steps
-from kvmha.pillar import load
-from kvmha.storage.lvm import format_conf as lvm_conf
-from kvmha.storage.lvm import format_filter as lvm_filter
-from kvmha.storage.lvm.system_conf import apply_config, plan_config
+from kvmha.stack.pillar import load
+from kvmha.stack.stages.stages import steps
+from kvmha.stack.storage.lvm import format_conf as lvm_conf
+from kvmha.stack.storage.lvm import format_filter as lvm_filter
+from kvmha.stack.storage.lvm.conf import apply_config, plan_config
 from tests.support.real import disks
 
 LUN = "/dev/mapper/db"

@@ -11,15 +11,14 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.config_backup import system_lvm as lvm_backup
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.storage.lvm import format_conf as lvm_conf
-from kvmha.storage.lvm import format_report as lvm_report
-from kvmha.storage.lvm import system as lvm
-from kvmha.storage.lvm import system_conf
+from kvmha.operations.cluster.config_backup import lvm as lvm_backup
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.lvm import conf, lvm
+from kvmha.stack.storage.lvm import format_conf as lvm_conf
+from kvmha.stack.storage.lvm import format_report as lvm_report
 from tests.support.real import disks
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
@@ -159,8 +158,8 @@ def test_lvm_reads_what_we_write_into_the_file_it_ships(spec, tmp_path, monkeypa
     config = root / "etc/lvm/lvm.conf"
     config.parent.mkdir(parents=True)
     config.write_text(text, encoding="utf-8")
-    assert system_conf.apply_config(spec(), root=root)
-    assert not system_conf.plan_config(spec(), root=root)
+    assert conf.apply_config(spec(), root=root)
+    assert not conf.plan_config(spec(), root=root)
     monkeypatch.setenv("LVM_SYSTEM_DIR", str(config.parent))
     assert disks.run("lvmconfig", "global/use_lvmlockd") == "use_lvmlockd=1\n"
     disks.run("lvmconfig", "--validate")

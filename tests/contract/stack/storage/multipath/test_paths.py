@@ -9,10 +9,10 @@ import pytest
 import yaml
 
 from kvmha.core.runner import Result, Runner
-from kvmha.pillar import load
-from kvmha.storage.multipath import system as multipath
-from kvmha.storage.multipath import system_paths
-from kvmha.storage.multipath.blacklist import DiskPath
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.multipath import multipath
+from kvmha.stack.storage.multipath import paths as multipath_paths
+from kvmha.stack.storage.multipath.blacklist import DiskPath
 
 WWID = "3600a0980000000000000000000000001"
 DISK = f"/dev/disk/by-id/scsi-{WWID}"
@@ -74,7 +74,7 @@ def facts(host, example, changed):
     def observe(**storage):
         changes = {f"storage.{key}": value for key, value in storage.items()}
         spec = load(changed(example("lab"), {"fencing.sbd.devices": [DISK], **changes}))
-        return system_paths.facts(host, spec, host.root)
+        return multipath_paths.facts(host, spec, host.root)
 
     return observe
 
@@ -117,7 +117,7 @@ def test_a_queueing_sbd_disk_is_noted_unless_the_run_mends_it(host, facts):
 def test_a_data_map_that_does_not_queue_is_noted_until_the_hint_is_followed(host, example, changed):
     def notes(changes):
         spec = load(changed(example("lab"), {"storage.filesystems[0].device": DISK, **changes}))
-        return system_paths.facts(host, spec, host.root)["path_notes"]
+        return multipath_paths.facts(host, spec, host.root)["path_notes"]
 
     host.add_paths(2)
     host.name(host.add_map())

@@ -9,9 +9,9 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.storage import system_health
-from kvmha.storage.multipath import system as multipath
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import health
+from kvmha.stack.storage.multipath import multipath
 from tests.support.real import mounts
 from tests.support.real.cluster_of_one import running
 
@@ -36,7 +36,7 @@ def planner(device, tmp_path, monkeypatch, example, changed):
         (tmp_path / "dm-0/dm/uuid").write_text(f"mpath-{WWID}")
         (tmp_path / name).symlink_to(device)
         (tmp_path / "conf").write_text(conf)
-        monkeypatch.setattr(system_health, "BLOCK", tmp_path)
+        monkeypatch.setattr(health, "BLOCK", tmp_path)
         monkeypatch.setattr(multipath, "MAPPER", tmp_path)
         monkeypatch.setattr(multipath, "CONF", tmp_path / "conf")
         monkeypatch.setattr(multipath, "FILE", str(tmp_path / "conf"))

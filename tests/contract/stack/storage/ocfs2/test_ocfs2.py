@@ -11,10 +11,9 @@ from kvmha.core.consent import Note
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.pillar import load
-from kvmha.storage.ocfs2 import desired as build
-from kvmha.storage.ocfs2 import system as ocfs2
+from kvmha.stack.disks import blockdev
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.ocfs2 import desired, ocfs2
 from tests.support.real import disks
 
 SIZE = 256 * disks.MIB
@@ -84,7 +83,7 @@ def test_mkfs_accepts_the_command_around_16_tib(beyond, spec_for):
     size = (16 << 40) + beyond * disks.MIB
     with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:  # ext4 has no file that large
         spec = spec_for(disks.sparse(Path(folder, "disk"), size))
-        program, *arguments = build.mkfs(spec, spec.storage.filesystems[0], size)
+        program, *arguments = desired.mkfs(spec, spec.storage.filesystems[0], size)
         assert "Dry run" in disks.run(program, "--dry-run", *arguments)
     assert ("block64" in " ".join(arguments)) is bool(beyond)
 
@@ -106,7 +105,7 @@ def test_the_volume_of_another_cluster_is_refused_until_consent(disk, spec_for):
 
 def writes(disk, spec):
     """Return how often mkfs.ocfs2 writes, from its start to its end."""
-    command = build.mkfs(spec, spec.storage.filesystems[0], SIZE)
+    command = desired.mkfs(spec, spec.storage.filesystems[0], SIZE)
     log = f"{disk}.strace"
     disks.run("strace", "-o", log, "-e", "trace=pwrite64", *command)
     with open(log) as stream:  # noqa: PTH123
@@ -142,7 +141,7 @@ def test_mkfs_killed_by_another_cluster_still_needs_consent(disk, spec_for):
 def test_a_note_that_outlived_its_mkfs_is_taken_away_and_the_volume_stays(disk, spec_for):
     spec = spec_for(disk)
     apply(spec)
-    note = Note(build.desired_filesystem(spec, spec.storage.filesystems[0]).note)
+    note = Note(desired.desired_filesystem(spec, spec.storage.filesystems[0]).note)
     blockdev.write_last(disk, blockdev._page(disk, note))
     uuid = ocfs2.inspect(Runner(), disk).uuid
     apply(spec)
@@ -176,7 +175,7 @@ def test_the_stack_is_made_ready_once(tmp_path):
     (tmp_path / "sys/fs/ocfs2/cluster_stack").write_text("o2cb\n")
     (tmp_path / "etc/default").mkdir(parents=True)
     (tmp_path / "etc/default/o2cb").write_text("# classic\nO2CB_ENABLED=true\n")
-    for name in build.MODULES:
+    for name in desired.MODULES:
         (tmp_path / "sys/module" / name).mkdir(parents=True)
     (tmp_path / "proc").mkdir()
     (tmp_path / "proc/modules").write_text(
@@ -188,4 +187,4 @@ def test_the_stack_is_made_ready_once(tmp_path):
     assert not ocfs2.plan_stack(config, tmp_path)
     assert (tmp_path / "sys/fs/ocfs2/cluster_stack").read_text() == "pcmk\n"
     assert (tmp_path / "etc/default/o2cb").read_text() == "# classic\nO2CB_ENABLED=false\n"
-    assert "ocfs2\n" in (tmp_path / build.MODULES_FILE.lstrip("/")).read_text()
+    assert "ocfs2\n" in (tmp_path / desired.MODULES_FILE.lstrip("/")).read_text()

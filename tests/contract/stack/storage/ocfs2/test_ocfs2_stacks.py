@@ -7,8 +7,8 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.storage.ocfs2 import system as ocfs2
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.ocfs2 import ocfs2
 from tests.support.real import disks
 
 

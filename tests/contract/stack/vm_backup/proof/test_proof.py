@@ -16,15 +16,14 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.values import MIB
-from kvmha.host import system as host
-from kvmha.vm_backup import schedule
-from kvmha.vm_backup.proof import system as proof
-from kvmha.vm_backup.proof import system_boot as boot
-from kvmha.vm_backup.store import system as store
-from kvmha.vm_backup.store.system_source import find
-from kvmha.vms.domain import format as domain
-from kvmha.vms.system_processes import guests
-from kvmha.vms.tasks import system as tasks
+from kvmha.stack.host import host
+from kvmha.stack.vm_backup import schedule
+from kvmha.stack.vm_backup.proof import boot, proof
+from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store.source import find
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.processes import guests
+from kvmha.stack.vms.tasks import tasks
 from lab import guest
 from tests.support import backup_site
 from tests.support.backup_site import run

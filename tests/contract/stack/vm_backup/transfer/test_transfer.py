@@ -24,17 +24,18 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
-from kvmha.disks.system_blockdev import held
-from kvmha.host.system_room import NoRoom
-from kvmha.vm_backup.take.system_images import marked
-from kvmha.vm_backup.transfer import system_save, system_stream
-from kvmha.vm_backup.transfer.clusters import CLUSTER, SPAN, Clusters, pieces
-from kvmha.vm_backup.transfer.format_qcow2 import Layout
-from kvmha.vm_backup.transfer.system_load import Damaged, Layer, load, verify
-from kvmha.vm_backup.transfer.system_save import save
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.system import running
-from kvmha.vms.tasks.system_child import Hangs
+from kvmha.stack.disks.blockdev import held
+from kvmha.stack.host.room import NoRoom
+from kvmha.stack.vm_backup.take.images import marked
+from kvmha.stack.vm_backup.transfer import save as transfer_save
+from kvmha.stack.vm_backup.transfer import stream
+from kvmha.stack.vm_backup.transfer.clusters import CLUSTER, SPAN, Clusters, pieces
+from kvmha.stack.vm_backup.transfer.format_qcow2 import Layout
+from kvmha.stack.vm_backup.transfer.load import Damaged, Layer, load, verify
+from kvmha.stack.vm_backup.transfer.save import save
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.child import Hangs
+from kvmha.stack.vms.tasks.tasks import running
 
 TIB = 1 << 40
 
@@ -295,7 +296,7 @@ def test_room_is_asked_for_before_and_during_the_copy(disk, monkeypatch):
         if length != 8 * MIB + 4 * CLUSTER:
             raise NoRoom(f"asked for {length} bytes")
 
-    monkeypatch.setattr(system_save, "_ADMIT_SECONDS", 0)
+    monkeypatch.setattr(transfer_save, "_ADMIT_SECONDS", 0)
     with pytest.raises(NoRoom, match="asked for 0 bytes"):
         disk.save(admit=admit)
 
@@ -304,12 +305,12 @@ def test_a_hanging_nas_gets_few_dirty_pages_and_frees_the_disk(task, tmp_path, m
     """A write-back that never ends stands in for the NAS."""
 
     def hang(_stream, _start, _length, how):
-        if how == system_stream._WRITE_AND_WAIT:
+        if how == stream._WRITE_AND_WAIT:
             signal.pause()
 
     disk = Disk(task, tmp_path, SPAN)
     disk.io("write 0 48M")
-    monkeypatch.setattr(system_stream, "_sync_range", hang)
+    monkeypatch.setattr(stream, "_sync_range", hang)
     monkeypatch.setattr(tasks, "STALL_SECONDS", 1)
     with pytest.raises(Hangs, match="nas has not responded"):
         disk.save()

@@ -10,16 +10,15 @@ import pytest
 from kvmha.core.errors import CommandFailed
 from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.spec.cluster import xml_path
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import desired_xml as domain_codec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import live as domain_live
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain import system_live
-from kvmha.vms.firmware.desired_xml import in_folder
-from kvmha.vms.format_image import Image
+from kvmha.model.cluster import xml_path
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import desired_xml, system_live
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import live as domain_live
+from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.firmware.desired_xml import in_folder
+from kvmha.stack.vms.format_image import Image
 from lab import guest
 from tests.conftest import ROOT
 from tests.contract.stack.vms.libvirt.test_client import lab_spec, private_libvirtd, virsh
@@ -45,8 +44,8 @@ UNDEFINABLE = {
 
 def planned(spec, text):
     """Return what would change, but for our record, which a foreign XML does not have."""
-    observed = build.Observed(mounted="ocfs2", folder=True, xml=text)
-    changes = build.plan(spec, spec.vms[0], observed).changes
+    observed = domain_desired.Observed(mounted="ocfs2", folder=True, xml=text)
+    changes = domain_desired.plan(spec, spec.vms[0], observed).changes
     record = f"domain:{spec.vms[0].name}:metadata.owned"
     return "".join(change.text() for change in changes if change.address != record)
 
@@ -61,15 +60,15 @@ def definable(text):
 
 def drift_of(libvirt, text, load_vm, path):
     """Return what would change in what libvirt makes of a domain, by its pillar and a new one."""
-    spec = load_vm(domain_codec.export(domain.parse(text)))
+    spec = load_vm(desired_xml.export(domain.parse(text)))
     text = domain.render(in_folder(domain.parse(text), spec, spec.vms[0]))
     path.write_text(text)
     libvirt._runner.run(["virsh", "-c", libvirt._uri, "define", str(path)])
-    vm = domain_codec.export(domain.parse(text))
+    vm = desired_xml.export(domain.parse(text))
     argv = ["virsh", "-c", libvirt._uri, "dumpxml", vm["name"]]
     dumped = libvirt._runner.run(argv).stdout
     assert dumped != text
-    again = domain_codec.export(domain.parse(dumped))
+    again = desired_xml.export(domain.parse(dumped))
     virsh(libvirt, "undefine", vm["name"], "--keep-nvram")
     return planned(load_vm(vm), dumped) + planned(load_vm(again), dumped)
 
@@ -129,17 +128,17 @@ def started_guest(pillar, libvirt):
     (folder / "disk0.raw").write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
     (folder / "more.raw").write_bytes(bytes(1024**2))
     path = Path(xml_path(spec, spec.vms[0]))
-    path.write_text(build.desired_xml(spec, spec.vms[0], build.Observed()))
+    path.write_text(domain_desired.desired_xml(spec, spec.vms[0], domain_desired.Observed()))
     virsh(libvirt, "create", str(path))
 
     def changed_to(data, do=True):
         other = load(data)
         vm = other.vms[0]
-        observed = build.Observed(
+        observed = domain_desired.Observed(
             "ocfs2", True, path.read_text(), images={d.file: Image("raw", d.size) for d in vm.disks}
         )
-        todo = build.plan(other, vm, observed)
-        text = build.desired_xml(other, vm, observed) or observed.xml
+        todo = domain_desired.plan(other, vm, observed)
+        text = domain_desired.desired_xml(other, vm, observed) or observed.xml
         running, desired = domain.parse(libvirt.xml("web1")), domain.parse(text)
         live = domain_live.live("web1", running, desired, on_request=True)
         if do:

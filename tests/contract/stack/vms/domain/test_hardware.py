@@ -16,15 +16,13 @@ from lxml import etree
 
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.deployment import report
-from kvmha.host import system as host
-from kvmha.pillar import load
-from kvmha.storage import system_answers
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import generation, system_offers
-from kvmha.vms.domain import system as vm_files
-from kvmha.vms.libvirt.system_client import VIRSH, Libvirt
+from kvmha.operations.deployment import report
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain import desired, generation, system_definition, system_offers
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
 from lab import linux_guest
 from tests.contract.stack.vms.libvirt.test_client import SCHEMA
 from tests.contract.stack.vms.libvirt.test_states import (
@@ -36,7 +34,7 @@ from tests.support.real.libvirtd import QEMU_CONF, private
 
 __all__ = ["lab_pillar", "loaded_states", "no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(900)
-MINION = vm_files.Minion("ha-host1", str, str, print, lambda _: print)
+MINION = system_definition.Minion("ha-host1", str, str, print, lambda _: print)
 BRIDGES = "ip link add br0 type bridge; ip link add br1 type bridge"
 
 
@@ -58,7 +56,7 @@ class Site:
         return load(self.pillar | {"vms": [vm]})
 
     def deploy(self, spec, *, live=False):
-        return vm_files.apply(Runner(), MINION, spec, spec.vms[0], None, live=live)
+        return system_definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=live)
 
     def virsh(self, *arguments):
         argv = ["virsh", "-q", "-c", self.uri, *arguments]
@@ -91,9 +89,9 @@ def site_with_a_mount(uri, example, changed, tmp_path, monkeypatch):
     mount = tmp_path / "vmstore"
     mount.mkdir()
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
-    monkeypatch.setattr(system_answers, "require", lambda *_: None)
+    monkeypatch.setattr(answers, "require", lambda *_: None)
     monkeypatch.setattr(system_offers, "SYSTEM", uri)
-    monkeypatch.setattr(vm_files, "Libvirt", partial(Libvirt, uri=uri, backend=VIRSH))
+    monkeypatch.setattr(system_definition, "Libvirt", partial(Libvirt, uri=uri, backend=VIRSH))
     yield Site(uri, changed(example("lab"), {"storage.filesystems[0].mount": str(mount)}))
     subprocess.run(["virsh", "-c", uri, "destroy", "web1"], check=False, capture_output=True)
 
@@ -120,7 +118,7 @@ def test_linux_boots_on_the_default_hardware_and_loses_the_right_disk(site):
     chipset = {"controller[sata0]"}
     pinned = addresses(site.stored())
     assert {n for n, a in addresses(running).items() if a and pinned.get(n) != a} == chipset
-    assert vm_files.pending(Runner(), spec, planned=True) == {}
+    assert system_definition.pending(Runner(), spec, planned=True) == {}
     assert not site.deploy(spec)
     assert {"sse4_2", "popcnt", "ssse3"} <= set(site.read("/proc/cpuinfo").split())
     assert int(site.read("/sys/block/vda/queue/discard_max_bytes"))
@@ -161,7 +159,7 @@ def test_an_older_vm_keeps_the_addresses_that_libvirt_gave_it(site, machine):
     }
     spec = site.spec(**keys)
     site.deploy(spec)
-    (site.folder / "web1.xml").write_text(domain.render(build.build(spec, spec.vms[0])))
+    (site.folder / "web1.xml").write_text(domain.render(desired.build(spec, spec.vms[0])))
     site.start("--paused")
     before = addresses(domain.parse(site.virsh("dumpxml", "web1")))
     site.virsh("destroy", "web1")
@@ -171,7 +169,7 @@ def test_an_older_vm_keeps_the_addresses_that_libvirt_gave_it(site, machine):
     site.start("--paused")
     after = addresses(domain.parse(site.virsh("dumpxml", "web1")))
     assert {name: after[name] for name in before} == before
-    assert vm_files.pending(Runner(), spec, planned=True) == {}
+    assert system_definition.pending(Runner(), spec, planned=True) == {}
 
 
 def test_a_new_vm_gets_what_the_other_hosts_have_recorded(site, states):
@@ -202,7 +200,7 @@ def test_a_host_whose_libvirt_is_away_says_so(site, states, monkeypatch):
 
 def test_the_windows_profile_follows_libvirts_schema(site):
     spec = site.spec(os="windows", type="kvm", driver_disk="/srv/vmstore/drivers.iso")
-    root = domain.parse(build.desired_xml(spec, spec.vms[0], build.Observed()))
+    root = domain.parse(desired.desired_xml(spec, spec.vms[0], desired.Observed()))
     etree.RelaxNG(etree.parse(SCHEMA)).assertValid(root)
 
 
@@ -214,7 +212,7 @@ def test_the_windows_profile_starts_with_secure_boot_and_a_tpm(site, tmp_path):
     running = domain.parse(site.virsh("dumpxml", "web1"))
     assert running.xpath("os/loader[@type='pflash'][@secure='yes']")
     assert "tpm-crb" in site.virsh("qemu-monitor-command", "web1", "--hmp", "info tpm")
-    assert vm_files.pending(Runner(), spec, planned=True) == {}
+    assert system_definition.pending(Runner(), spec, planned=True) == {}
     assert generation_id(site) == site.stored().findtext("genid")
     cpus = site.virsh("qemu-monitor-command", "web1", '{"execute": "query-cpus-fast"}')
     assert [cpu["props"]["socket-id"] for cpu in json.loads(cpus)["return"]] == [0, 0, 0]
@@ -236,7 +234,7 @@ def test_only_a_rollback_changes_the_generation_id(site, tmp_path_factory):
     assert not site.deploy(spec)
     site.start("--paused")
     assert (second := generation_id(site)) != first
-    assert vm_files.pending(Runner(), spec, planned=True) == {}
+    assert system_definition.pending(Runner(), spec, planned=True) == {}
     folder = tmp_path_factory.mktemp("other")
     with private(folder, QEMU_CONF, settings=[f'host_uuid = "{uuid.uuid4()}"']) as uri:
         other = Site(uri, site.pillar)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from kvmha.core.runner import Runner
-from kvmha.vms.domain import system_offers
-from kvmha.vms.libvirt.system_migration_default import on_this_host
+from kvmha.stack.vms.domain import system_offers
+from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 from tests.contract.stack.vms.domain.test_hardware import private_libvirt, site_with_a_mount
 
 __all__ = ["private_libvirt", "site_with_a_mount"]

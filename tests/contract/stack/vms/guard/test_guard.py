@@ -17,12 +17,10 @@ import pytest
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, UnsafePath
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.vm_backup.transfer import system_nbd as nbd
-from kvmha.vms.guard import system as guard
-from kvmha.vms.guard import system_chain as chains
-from kvmha.vms.guard import system_sandbox as sandbox
-from kvmha.vms.install.system import _first_mib
-from kvmha.vms.snapshots import system_layers as layers
+from kvmha.stack.vm_backup.transfer import nbd
+from kvmha.stack.vms.guard import chains, guard, sandbox
+from kvmha.stack.vms.install.install import _first_mib
+from kvmha.stack.vms.snapshots import layers
 from tests.support.backup_site import run
 
 IN_OPEN, NOBODY = 0x20, 65534

@@ -15,14 +15,14 @@ import pytest
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain.desired import build
-from kvmha.vms.install import system as installation
-from kvmha.vms.libvirt.system_client import Libvirt
-from kvmha.vms.schema_disks import Disk, Install
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import INSTALLATION
+from kvmha.model.vms.disks import Disk, Install
+from kvmha.stack.vms import vm_disks
+from kvmha.stack.vms.domain import desired_disks as domain_disks
+from kvmha.stack.vms.domain.desired import build
+from kvmha.stack.vms.install import install
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.record import INSTALLATION
 from lab import linux_guest
 from tests.contract.stack.vms.libvirt.test_client import lab_spec, virsh
 from tests.support.real.libvirtd import QEMU_CONF, private
@@ -82,11 +82,11 @@ class Installation:
         vm = replace(self.vm, install=Install(iso=str(self.iso), cmdline=cmdline, timeout=timeout))
         root = build(self.spec, vm)
         with tasks.running(str(self.folder), INSTALLATION, "ha-host1", on_progress) as task:
-            installation.install(Runner(), self.spec, vm, root, fetch=str, read_text=str, task=task)
+            install.install(Runner(), self.spec, vm, root, fetch=str, read_text=str, task=task)
 
     @property
     def console(self):
-        return (installation.QEMU_LOGS / "web1-install.log").read_text()
+        return (install.QEMU_LOGS / "web1-install.log").read_text()
 
     @property
     def record(self):
@@ -95,7 +95,7 @@ class Installation:
 
 @pytest.fixture
 def libvirt(tmp_path, monkeypatch):
-    monkeypatch.setattr(installation, "QEMU_LOGS", tmp_path / "qemu")
+    monkeypatch.setattr(install, "QEMU_LOGS", tmp_path / "qemu")
     (tmp_path / "qemu").mkdir()
     with private(
         tmp_path, QEMU_CONF, 'ip link set lo up; mount --bind "$1" /var/log/libvirt'
@@ -105,7 +105,7 @@ def libvirt(tmp_path, monkeypatch):
 
 @pytest.fixture
 def installer(spec, libvirt, tree, tmp_path, monkeypatch):
-    monkeypatch.setattr(installation, "Libvirt", lambda _: libvirt)
+    monkeypatch.setattr(install, "Libvirt", lambda _: libvirt)
     subprocess.run([*XORRISO, tmp_path / "dvd.iso", tree], check=True)
     return Installation(spec, tmp_path / "dvd.iso")
 

@@ -18,16 +18,15 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pacemaker.cib import document, merge
-from kvmha.pillar import load
-from kvmha.resources import system_ties as ties
-from kvmha.resources.agents.virtual_domain import SCRIPT
-from kvmha.resources.desired import build
-from kvmha.vms.leases import system as leases
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt import desired
-from kvmha.vms.libvirt.system_blocks import Blocks
-from kvmha.vms.system_lock import vm_lock
+from kvmha.stack.pacemaker.cib import document, merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import system_ties as ties
+from kvmha.stack.resources.agents.virtual_domain import SCRIPT
+from kvmha.stack.resources.desired import build
+from kvmha.stack.vms.leases import leases, virtlockd
+from kvmha.stack.vms.libvirt import desired
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.lock import vm_lock
 from tests.contract.stack.vms.leases.test_virtlockd import VIRTLOCKD, domain
 from tests.support.real.libvirtd import QEMU_CONF, _unreachable, private
 
@@ -163,7 +162,7 @@ def test_at_each_step_a_guest_runs_once_and_can_change_its_host(site):
 
 @pytest.mark.slow
 def test_a_host_does_not_follow_while_a_job_may_pause_one_of_its_guests(site, monkeypatch):
-    monkeypatch.setattr("kvmha.vms.system_lock._WAIT_SECONDS", 0)
+    monkeypatch.setattr("kvmha.stack.vms.lock._WAIT_SECONDS", 0)
     site.start(0, "web1")
     site.choose("new")
     leases.apply_lockspace(Runner(), site.spec)

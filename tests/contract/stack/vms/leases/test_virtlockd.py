@@ -9,10 +9,10 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.vms.leases import system_virtlockd as virtlockd
-from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt.system_blocks import Blocks
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.libvirt import desired
+from kvmha.stack.vms.libvirt.blocks import Blocks
 from tests.support.real.libvirtd import QEMU_CONF, private
 
 # virtlockd ends with libvirtd, which replaces this shell.
@@ -50,10 +50,10 @@ def domain(name: str, *disks: Path, flag: str = "") -> str:
 def blocks(request, example, changed, tmp_path_factory):
     folder = tmp_path_factory.mktemp("l")
     changes = {"libvirt": {"locking": "virtlockd"}, "storage.filesystems[0].mount": str(folder)}
-    spec, bare = load(changed(example("lab"), changes)), libvirt_host.Observed()
-    ours = libvirt_host.desired_lockd_conf(spec, bare)
+    spec, bare = load(changed(example("lab"), changes)), desired.Observed()
+    ours = desired.desired_lockd_conf(spec, bare)
     (folder / "qemu-lockd.conf").write_text(ours if request.param == "in a lockspace" else "")
-    with with_leases(folder, QEMU_CONF + libvirt_host.desired_qemu_conf(spec, bare)) as uri:
+    with with_leases(folder, QEMU_CONF + desired.desired_qemu_conf(spec, bare)) as uri:
         yield Blocks(Runner(), uri)
 
 

@@ -12,15 +12,15 @@ from lxml import etree
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.spec.cluster import xml_path
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.format_image import Image
-from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt.format_conf import parse
-from kvmha.vms.libvirt.system_client import Libvirt
+from kvmha.model.cluster import xml_path
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.libvirt import desired as libvirt_desired
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.format_conf import parse
 from lab import guest
 from tests.conftest import ROOT
 from tests.support.real.libvirtd import QEMU_CONF, private
@@ -39,7 +39,7 @@ def lab_spec(example, changed, tmp_path):
 def private_libvirtd(example, changed, tmp_path):
     """Yield a Libvirt that asks a libvirtd started with the qemu.conf that we write."""
     spec = load(changed(example("lab"), {"libvirt": {"qemu_conf": parse(QEMU_CONF)}}))
-    qemu_conf = libvirt_host.desired_qemu_conf(spec, libvirt_host.Observed())
+    qemu_conf = libvirt_desired.desired_qemu_conf(spec, libvirt_desired.Observed())
     with private(tmp_path, qemu_conf) as uri:
         yield Libvirt(Runner(), uri)
 
@@ -65,14 +65,14 @@ def test_built_xml_follows_libvirts_schema(example, changed):
     schema = etree.RelaxNG(etree.parse(SCHEMA))
     spec = all_kinds(example, changed)
     for vm in spec.vms:
-        schema.assertValid(domain.parse(domain.render(build.build(spec, vm))))
+        schema.assertValid(domain.parse(domain.render(domain_desired.build(spec, vm))))
     for path in CASES.glob("*/wanted.xml"):
         schema.assertValid(domain.parse(path.read_text()))
 
 
 def test_the_test_driver_takes_the_xml_and_keeps_what_is_ours(example, changed, tmp_path):
     spec = all_kinds(example, changed)
-    desired = build.build(spec, spec.vms[1])
+    desired = domain_desired.build(spec, spec.vms[1])
     other = domain.parse(domain.render(desired))
     other.set("type", "test")  # the only type this driver has, on i686
     other.find("os/type").set("arch", "i686")
@@ -109,25 +109,27 @@ def test_the_guest_runs_under_a_real_libvirtd_and_stops_when_told(spec, libvirt)
     folder.mkdir(parents=True)
     disk = folder / "disk0.raw"
     disk.write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
-    Path(xml_path(spec, vm)).write_text(build.desired_xml(spec, vm, build.Observed()))
+    Path(xml_path(spec, vm)).write_text(
+        domain_desired.desired_xml(spec, vm, domain_desired.Observed())
+    )
 
     virsh(libvirt, "create", xml_path(spec, vm))
     eventually(lambda: is_below(disk, 2), timeout=120, interval=0.2)
     running = libvirt.domains()["web1"]
     assert (running.state, running.active) == ("running", True)
-    log = Path(build.serial_log(spec, vm)).read_text().splitlines()
+    log = Path(domain_desired.serial_log(spec, vm)).read_text().splitlines()
     assert log[0].startswith("boot kvmha 0000000000")
 
     # What libvirt made of it, written back as the agent's save_config_on_stop does, is no drift.
     images = {"disk0.raw": Image("raw", 1024**2)}
-    observed = build.Observed("ocfs2", True, libvirt.xml("web1"), images=images)
-    assert build.plan(spec, vm, observed).text() == ""
+    observed = domain_desired.Observed("ocfs2", True, libvirt.xml("web1"), images=images)
+    assert domain_desired.plan(spec, vm, observed).text() == ""
 
     virsh(libvirt, "shutdown", "web1")
     eventually(
         lambda: "still there" if "web1" in libvirt.domains() else "", timeout=120, interval=0.2
     )
-    assert "conflict" not in Path(build.serial_log(spec, vm)).read_text()
+    assert "conflict" not in Path(domain_desired.serial_log(spec, vm)).read_text()
 
 
 def is_below(disk: Path, count: int) -> str:
@@ -138,7 +140,7 @@ def is_below(disk: Path, count: int) -> str:
 def test_autostart_of_a_domain_is_ended(spec, libvirt, tmp_path):
     vm = spec.vms[0]
     xml = tmp_path / "web1.xml"
-    xml.write_text(build.desired_xml(spec, vm, build.Observed()))
+    xml.write_text(domain_desired.desired_xml(spec, vm, domain_desired.Observed()))
     virsh(libvirt, "define", str(xml))
     virsh(libvirt, "autostart", "web1")
     libvirt.set_autostart("web1", False)

@@ -17,10 +17,10 @@ from kvmha.core.errors import CommandFailed
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.pillar import load
-from kvmha.vms.domain import system_live
-from kvmha.vms.domain.format import NAMESPACE
-from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt, Standing
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import system_live
+from kvmha.stack.vms.domain.format import NAMESPACE
+from kvmha.stack.vms.libvirt.client import BINDING, VIRSH, Libvirt, Standing
 from tests.conftest import ROOT
 from tests.support.real.libvirtd import QEMU_CONF, private
 
@@ -113,7 +113,7 @@ def test_virsh_is_taken_where_it_cannot():
     """In a process that has the library and lxml, and no binding: SUSE's bundle, for one."""
     code = (
         "import sys; sys.modules['libvirt'] = None;"  # an import of it fails
-        "from kvmha.vms.libvirt.system_client import Libvirt; from kvmha.core.runner import Runner;"
+        "from kvmha.stack.vms.libvirt.client import Libvirt; from kvmha.core.runner import Runner;"
         f"it = Libvirt(Runner(), {TEST!r}); print(it.backend, *it.domains())"
     )
     library = str(ROOT / "_utils")

@@ -11,32 +11,32 @@ from pathlib import Path
 import pytest
 
 from benchmarks.vms_inside import document
-from kvmha.calls.system_node_calls import NodeContext
-from kvmha.config_backup import system_restore as config_restore
-from kvmha.config_backup.system import NodeConfig
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.memo import one_look
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.host import format_fstab
-from kvmha.migration.offers import Offer
-from kvmha.migration.system_master_starts import failing_failovers
+from kvmha.model.cluster import xml_path
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.vm_snapshot import system_node as snapshots
-from kvmha.pillar import load
-from kvmha.spec.cluster import xml_path
-from kvmha.storage import system_answers
-from kvmha.vm_backup.restore import system_node as restore
-from kvmha.vm_backup.restore.system_survey import Request
-from kvmha.vms.domain import desired
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import system as domain_system
-from kvmha.vms.libvirt import system_binding
-from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt
-from kvmha.vms.libvirt.system_dry_run import refusal, refusals
-from kvmha.vms.snapshots.system_machine import Machine
+from kvmha.operations.cluster.config_backup import restore as config_restore
+from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.vm.migration.starts import failing_failovers
+from kvmha.operations.vm.restore import on_node as restore
+from kvmha.operations.vm.restore.survey import Request
+from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.host import format_fstab
+from kvmha.stack.migration.offers import Offer
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import system_definition as domain_system
+from kvmha.stack.vms.libvirt import binding
+from kvmha.stack.vms.libvirt.client import BINDING, VIRSH, Libvirt
+from kvmha.stack.vms.libvirt.dry_run import refusal, refusals
+from kvmha.stack.vms.snapshots.machine import Machine
 from tests.contract.stack.vms.domain.test_desired import CASES, definable
 from tests.support.observed import observed
 from tests.support.real import saved_vms
@@ -156,7 +156,7 @@ def test_a_daemon_that_is_off_refuses_nothing(way, tmp_path):
 
 
 def test_a_daemon_that_hangs_accepts_nothing(daemon, monkeypatch):
-    monkeypatch.setattr(system_binding, "TIMEOUT", 0.3)
+    monkeypatch.setattr(binding, "TIMEOUT", 0.3)
     os.kill(daemon[1], signal.SIGSTOP)
     try:
         with pytest.raises(CommandFailed, match="timed out"):
@@ -347,7 +347,7 @@ def test_old_xml_from_a_backup_is_judged_too(site):
 
 
 def test_a_revert_or_restore_that_would_not_start_needs_a_stopped_vm(site, tmp_path, monkeypatch):
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(answers, "before_reading", lambda *_: None)
     monkeypatch.setattr(Machine, "running", lambda _: None)
     monkeypatch.setattr(Machine, "is_kept_stopped", lambda _: True)
     (backups := Path(f"{tmp_path}-backups")).mkdir()

@@ -12,11 +12,10 @@ from lxml import etree
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.vms.libvirt import desired_objects as build
-from kvmha.vms.libvirt import format_objects as libvirt_xml
-from kvmha.vms.libvirt import system_objects as tool
-from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt, Standing
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.libvirt import desired_objects, format_objects
+from kvmha.stack.vms.libvirt import objects as libvirt_objects
+from kvmha.stack.vms.libvirt.client import BINDING, VIRSH, Libvirt, Standing
 from tests.conftest import ROOT
 from tests.contract.stack.vms.libvirt.test_client_ways import DOMAIN, TEST, uri
 from tests.support.real import disks
@@ -112,24 +111,26 @@ def settled(state, function, name, **more):
 
 
 def words(libvirt, name, kind):
-    return libvirt_xml.read(libvirt.xml(name, kind, inactive=True))
+    return format_objects.read(libvirt.xml(name, kind, inactive=True))
 
 
 def test_libvirt_gives_back_the_words_it_was_told(libvirt, example, changed):
     """So that what it adds by itself is no drift: nothing differs after a definition."""
     changes = {"libvirt": {"networks": NETWORKS, "pools": POOLS}}
     spec = load(changed(example("three_node"), changes))
-    objects = [build.network(spec, network.name) for network in spec.libvirt.networks]
-    objects += [build.pool(spec, network.name) for network in spec.libvirt.pools]
+    objects = [desired_objects.network(spec, network.name) for network in spec.libvirt.networks]
+    objects += [desired_objects.pool(spec, network.name) for network in spec.libvirt.pools]
     for desired in objects:
-        libvirt.define(build.desired_xml(desired, build.Observed()), desired.kind)
-        observed = tool.observe(libvirt, desired)
-        left = [change.address for change in build.plan(desired, observed).changes]
+        libvirt.define(
+            desired_objects.desired_xml(desired, desired_objects.Observed()), desired.kind
+        )
+        observed = libvirt_objects.observe(libvirt, desired)
+        left = [change.address for change in desired_objects.plan(desired, observed).changes]
         assert [
             network for network in left if network.endswith(("autostart", "start", "build"))
         ] == left
-        again = build.desired_xml(desired, observed)
-        assert libvirt_xml.read(again) == libvirt_xml.read(observed.defined)
+        again = desired_objects.desired_xml(desired, observed)
+        assert format_objects.read(again) == format_objects.read(observed.defined)
         assert "<uuid>" in again
 
 
@@ -143,17 +144,19 @@ def test_objects_of_the_test_driver_are_planned_and_keep_their_uuid(backend, exa
     }
     spec = load(changed(example("three_node"), {"libvirt": changes}))
     text = connection.xml("default", "network")
-    desired = build.network(spec, "default")
-    observed = build.Observed(defined=text, live=text, autostart=True)
-    lines = build.plan(desired, observed).text()
+    desired = desired_objects.network(spec, "default")
+    observed = desired_objects.Observed(defined=text, live=text, autostart=True)
+    lines = desired_objects.plan(desired, observed).text()
     assert "~ network:default:type: nat -> bridge" in lines
     assert "! network:default:restart: restart to apply" in lines
-    before, after = (etree.fromstring(xml) for xml in (text, build.desired_xml(desired, observed)))
+    before, after = (
+        etree.fromstring(xml) for xml in (text, desired_objects.desired_xml(desired, observed))
+    )
     assert after.findtext("uuid") == before.findtext("uuid")
     assert after.find("ip") is None
     text = connection.xml("default-pool", "pool")
-    observed = build.Observed(defined=text, live=text, autostart=True)
-    assert not build.plan(build.pool(spec, "default-pool"), observed)
+    observed = desired_objects.Observed(defined=text, live=text, autostart=True)
+    assert not desired_objects.plan(desired_objects.pool(spec, "default-pool"), observed)
 
 
 def test_a_network_comes_is_kept_and_goes(libvirt, state):
@@ -209,7 +212,7 @@ def test_a_network_in_use_is_not_restarted_or_removed(libvirt, state, pillar, ch
     allowed = state("network_defined", "lan", document=other, allow="resource_restart")
     assert allowed["result"] is True, allowed["comment"]
     assert "lan is in use: guest" in allowed["comment"]
-    assert libvirt_xml.read(libvirt.xml("lan", "network"))["type"] == "direct"
+    assert format_objects.read(libvirt.xml("lan", "network"))["type"] == "direct"
     libvirt.destroy("guest")
     settled(state, "network_absent", "lan", document=other)
 
@@ -298,20 +301,20 @@ def test_an_inactive_pool_hides_no_volume_that_is_to_go(libvirt, state, pillar, 
 
 def test_where_libvirt_is_away_it_is_woken_and_looked_at_again(libvirt, pillar, tmp_path):
     """Before the cluster was first started nothing listens: a plan can be made all the same."""
-    desired = build.network(load(pillar), "lan")
+    desired = desired_objects.network(load(pillar), "lan")
     away = Libvirt(Runner(), f"qemu:///system?socket={tmp_path}/no-sock", libvirt.backend)
-    shown = tool.plan(away, desired)
-    assert shown.notes == (build.UNKNOWN,)
+    shown = libvirt_objects.plan(away, desired)
+    assert shown.notes == (desired_objects.UNKNOWN,)
     assert [change.action.value for change in shown.changes] == ["create", "update", "run"]
     with pytest.raises(KvmhaError, match="Failed to connect socket"):
-        tool.apply(away, desired, shown.digest, lambda: None)
+        libvirt_objects.apply(away, desired, shown.digest, lambda: None)
     woken = []
 
     def wake():
         woken.append(True)
         away._does = libvirt._does
 
-    done = tool.apply(away, desired, shown.digest, wake)
+    done = libvirt_objects.apply(away, desired, shown.digest, wake)
     assert (woken, [change.action.value for change in done.changes]) == (
         [True], ["create", "update", "run"],
     )  # fmt: skip
@@ -320,9 +323,9 @@ def test_where_libvirt_is_away_it_is_woken_and_looked_at_again(libvirt, pillar, 
 
 def test_what_is_to_be_forgotten_is_looked_for_when_libvirt_wakes(libvirt, tmp_path):
     away = Libvirt(Runner(), f"qemu:///system?socket={tmp_path}/no-sock", libvirt.backend)
-    shown = tool.plan_absent(away, "pool", "old")
+    shown = libvirt_objects.plan_absent(away, "pool", "old")
     assert [change.address for change in shown.changes] == ["pool:old:look"]
-    done = tool.apply_absent(
+    done = libvirt_objects.apply_absent(
         away, "pool", "old", shown.digest, lambda: setattr(away, "_does", libvirt._does)
     )
     assert done.changes == ()

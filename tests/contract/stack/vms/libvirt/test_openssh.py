@@ -14,9 +14,8 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.pillar import load
-from kvmha.vms.libvirt import desired_migration as migration_access
-from kvmha.vms.libvirt import system_openssh as openssh
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.libvirt import desired_migration, openssh
 from tests.support.real import disks, libvirtd
 
 OTHER = "192.168.56.102"
@@ -67,8 +66,8 @@ def trust(home: Path, document: dict) -> None:
     spec, known = load(document), {}
     ssh = openssh.Ssh(Runner(), home=str(home))
     for _ in range(2):
-        want, observed = migration_access.desired_trust(spec, "ha-host1", known), ssh.observe()
-        ssh.apply(want, observed, migration_access.plan(want, observed))
+        want, observed = desired_migration.desired_trust(spec, "ha-host1", known), ssh.observe()
+        ssh.apply(want, observed, desired_migration.plan(want, observed))
         known = {node.name: ssh.identity() for node in spec.nodes}
 
 
@@ -83,7 +82,7 @@ def home(tmp_path_factory, example, changed) -> Path:
     make_key(home / "ssh_host_ed25519_key")
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(openssh, "HOST_KEYS", str(home))
-        patch.setattr(migration_access, "KNOWN_HOSTS", str(home / ".ssh/known_hosts"))
+        patch.setattr(desired_migration, "KNOWN_HOSTS", str(home / ".ssh/known_hosts"))
         trust(home, changed(example("lab"), {"vms[0].migrate": True}))
     return home
 

@@ -11,12 +11,12 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.runner import Result, Runner
-from kvmha.host import format_fstab as fstab
-from kvmha.host import system as host
-from kvmha.pillar import load
-from kvmha.storage import system_answers
-from kvmha.vms.domain import format as domain
-from kvmha.vms.libvirt import system_selinux as selinux
+from kvmha.stack.host import format_fstab as fstab
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.storage import answers
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.libvirt import selinux
 from tests.contract.stack.vms.libvirt.test_states import (
     loaded_states,
     mounted_filesystem,
@@ -67,7 +67,7 @@ def modules(tmp_path, monkeypatch):
     (tmp_path / "enforce").write_text("1")
     monkeypatch.setattr(selinux, "ENFORCE", tmp_path / "enforce")
     monkeypatch.setattr(Runner, "run", run)
-    monkeypatch.setattr(system_answers, "before_reading", lambda *_: None)
+    monkeypatch.setattr(answers, "before_reading", lambda *_: None)
     return installed
 
 

@@ -11,11 +11,11 @@ import salt.config
 import salt.loader
 
 from kvmha.core import files
-from kvmha.host import system as host
-from kvmha.pillar import load
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.libvirt import desired as libvirt_host
+from kvmha.stack.host import host
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import images
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.libvirt import desired
 from lab import guest
 from tests.conftest import ROOT
 
@@ -47,9 +47,9 @@ def loaded_states(pillar, tmp_path, monkeypatch):
     roots = tmp_path / "roots"
     (roots / "kvmha-lab").mkdir(parents=True)
     (roots / "kvmha-lab" / "heartbeat.img").write_bytes(guest.boot_sector())
-    monkeypatch.setattr(libvirt_host, "QEMU_CONF", str(tmp_path / "qemu.conf"))
-    monkeypatch.setattr(libvirt_host, "AUTOSTART", str(tmp_path / "autostart"))
-    monkeypatch.setattr(libvirt_host, "DROP_INS", ())  # no systemd runs here
+    monkeypatch.setattr(desired, "QEMU_CONF", str(tmp_path / "qemu.conf"))
+    monkeypatch.setattr(desired, "AUTOSTART", str(tmp_path / "autostart"))
+    monkeypatch.setattr(desired, "DROP_INS", ())  # no systemd runs here
 
     def make(test, kind="states"):
         opts = dict(salt.config.minion_config(None)) | {

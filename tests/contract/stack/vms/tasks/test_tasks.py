@@ -13,19 +13,19 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.calls import system_node_calls as node_calls
-from kvmha.calls.system_node_calls import at_work
 from kvmha.core import runner
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.operations.vm_snapshot import system_node as vm_snapshot
-from kvmha.operations.vm_tasks import system_node as node
-from kvmha.pillar import load
-from kvmha.vms import system_lock as lock
-from kvmha.vms.tasks import system as tasks
-from kvmha.vms.tasks.record import BACKUP, IMPORT, MERGE, PROOF, RESTORE
-from kvmha.vms.tasks.system_child import in_child
+from kvmha.operations.vm.snapshot import on_node as vm_snapshot
+from kvmha.operations.vm.tasks import on_node as node
+from kvmha.stack import node_calls
+from kvmha.stack.node_calls import at_work
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import lock
+from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.tasks.child import in_child
+from kvmha.stack.vms.tasks.record import BACKUP, IMPORT, MERGE, PROOF, RESTORE
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*fork")
 
@@ -64,7 +64,7 @@ def _hurried(tmp_path, monkeypatch):
 @pytest.fixture
 def here(example, changed, tmp_path, monkeypatch):
     """Return a node without guests, on which ``tmp_path`` stands in for the cluster filesystem."""
-    monkeypatch.setattr("kvmha.host.system.mounts", lambda: {str(tmp_path): {}})
+    monkeypatch.setattr("kvmha.stack.host.host.mounts", lambda: {str(tmp_path): {}})
     monkeypatch.setattr(node.Libvirt, "domains", lambda _: {})
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
     return node_calls.NodeContext(Runner(), spec, "a")
@@ -137,7 +137,7 @@ def test_no_job_waits_for_a_task_and_one_without_progress_is_notified(here, monk
     monkeypatch.setattr(vm_snapshot.Machine, "stored", print)
     monkeypatch.setattr(vm_snapshot.snapshots, "delete", standin_merge)
     monkeypatch.setattr(
-        "kvmha.notifications.system_outbox.post", lambda *message: posted.extend(message)
+        "kvmha.stack.notifications.outbox.post", lambda *message: posted.extend(message)
     )
     entry, request = node_calls.request(vm_snapshot.delete, "web1", "one")
     jobs = [{"fun": entry}, {"fun": "state.sls"}]

@@ -8,17 +8,17 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import serialize
 from kvmha.core.runner import Runner
 from kvmha.observing.facts.aspects import Hypervisor
-from kvmha.operations.vm_list.system_node import Overview, overview
-from kvmha.pillar import load
-from kvmha.vms import system_processes
-from kvmha.vms.libvirt.system_binding import Binding
-from kvmha.vms.libvirt.system_client import BINDING, VIRSH, Libvirt
-from kvmha.vms.libvirt.system_virsh import Virsh
-from kvmha.vms.usage import system as usage
+from kvmha.operations.vm.listing.on_node import Overview, overview
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import processes
+from kvmha.stack.vms.libvirt.binding import Binding
+from kvmha.stack.vms.libvirt.client import BINDING, VIRSH, Libvirt
+from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.usage import usage
 from tests.support.real.libvirtd import QEMU_CONF, private
 
 MIB = 1024**2
@@ -39,13 +39,13 @@ def uri(tmp_path_factory):
         )
         inside = f"/proc/{(folder / 'pid').read_text().strip()}/root/run/libvirt/qemu/web1.pid"
         (folder / "web1.pid").write_text(Path(inside).read_text())
-        patch.setattr(system_processes, "_LIBVIRTS", folder)
+        patch.setattr(processes, "_LIBVIRTS", folder)
         patch.setattr(usage, "RECORD", folder / "usage.json")
         yield uri
 
 
 def test_rates_cover_the_period_since_the_last_reading_of_the_same_process(uri, monkeypatch):
-    monkeypatch.setattr("kvmha.vms.usage.readings._SHORTEST_PERIOD", 0.0)
+    monkeypatch.setattr("kvmha.stack.vms.usage.readings._SHORTEST_PERIOD", 0.0)
     first = usage.of_host(Runner(), uri)["web1"]
     command = 'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write 0 4M"'
     Virsh(Runner(), uri).run("qemu-monitor-command", "web1", "--hmp", command)
@@ -63,7 +63,7 @@ def test_rates_cover_the_period_since_the_last_reading_of_the_same_process(uri, 
 def test_a_qemu_that_hangs_delays_nothing(uri, backend):
     if backend == BINDING:
         pytest.importorskip("libvirt")
-    qemu = int(system_processes.process_of("web1").name)
+    qemu = int(processes.process_of("web1").name)
     os.kill(qemu, signal.SIGSTOP)
     try:
         found = usage.measure(Libvirt(Runner(), uri, backend).domains(traffic=True).values())

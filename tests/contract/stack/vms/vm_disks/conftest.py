@@ -9,7 +9,7 @@ import salt._logging
 import salt.config
 import salt.loader
 
-from kvmha.host import system as host
+from kvmha.stack.host import host
 from lab import guest
 from tests.conftest import ROOT
 from tests.support.real import disks

@@ -8,16 +8,15 @@ import sys
 
 import pytest
 
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_lock
+from kvmha.stack.vms import lock, vm_disks
 from tests.conftest import ROOT
 from tests.support.real import disks
 
 # A node that has the VM's filesystem mounted too, and is making the VM until its input ends.
 OTHER = """
 import json, sys
-from kvmha.pillar import load
-from kvmha.vms import system_disks as vm_disks
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import vm_disks
 spec = load(json.loads(sys.argv[1]))
 with vm_disks.alone(spec, spec.vms[0]):
     print("begun", flush=True)
@@ -37,7 +36,7 @@ def other(pillar):
 
 
 def test_a_node_that_finds_another_one_at_work_writes_nothing(defined, device, other, monkeypatch):
-    monkeypatch.setattr(system_lock, "_WAIT_SECONDS", 0.3)
+    monkeypatch.setattr(lock, "_WAIT_SECONDS", 0.3)
     ret = defined()
     assert ret["result"] is False
     assert "web1 is busy with a deployment" in ret["comment"]

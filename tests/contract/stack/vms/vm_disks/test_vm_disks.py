@@ -13,12 +13,10 @@ import pytest
 
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.disks import system_identity as identity
-from kvmha.pillar import load
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
-from kvmha.vms.domain import desired_disks as domain_disks
+from kvmha.stack.disks import blockdev, identity
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import images, vm_disks
+from kvmha.stack.vms.domain import desired_disks as domain_disks
 from tests.contract.stack.vms.vm_disks.conftest import IMAGE, MIB, USER_DATA
 from tests.support.real import disks
 

@@ -13,9 +13,8 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
-from kvmha.disks import system_blockdev as blockdev
-from kvmha.vms import system_disks as vm_disks
-from kvmha.vms import system_images as images
+from kvmha.stack.disks import blockdev
+from kvmha.stack.vms import images, vm_disks
 from tests.conftest import ROOT
 from tests.contract.stack.vms.vm_disks.conftest import MIB
 from tests.support.real import disks
@@ -76,8 +75,8 @@ def test_a_run_that_ends_at_any_point_is_continued_with_the_same_consent(
 
 HALF = """
 import sys
-from kvmha.pillar import load
-from kvmha.vms import system_disks as vm_disks
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import vm_disks
 from kvmha.core.runner import Runner
 import json
 class Slow(Runner):

@@ -7,14 +7,14 @@ from dataclasses import replace
 import lxml.html
 import pytest
 
-from kvmha.history.entry import Entry
 from kvmha.observing.facts.figures import Figures, Space
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.checks import status
 from kvmha.observing.views.page import wording
 from kvmha.observing.views.page.html import of_cluster
 from kvmha.observing.views.page.overview import Overview
-from kvmha.vm_backup.format_records import Attempt, Attempts, History
+from kvmha.stack.history.entry import Entry
+from kvmha.stack.vm_backup.format_records import Attempt, Attempts, History
 from tests.support.observed import changed as with_facts
 from tests.unit.observing.problems.test_status import CASES, SPEC, found_in
 

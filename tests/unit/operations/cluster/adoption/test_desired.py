@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.adoption import desired as adoption
 from kvmha.core.errors import Refused
 from kvmha.core.serialize import from_dict
-from kvmha.corosync import desired, diff, export, format_conf, validate_version
-from kvmha.pillar import load
+from kvmha.operations.cluster.adoption import desired as adoption
+from kvmha.stack.corosync import desired, diff, export, format_conf, validate_version
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 import subprocess
 
-from kvmha.calls.system_node_calls import NodeContext
 from kvmha.core import files
-from kvmha.operations.filesystem_removal import system_node, uses
-from kvmha.pacemaker.cib import document, merge
-from kvmha.pillar import load
-from kvmha.resources.desired import build
+from kvmha.operations.cluster.filesystem_removal import on_node, uses
+from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pacemaker.cib import document, merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.desired import build
 
 
 def test_vms_and_leases_count_and_the_storage_watch_does_not(example, changed):
@@ -37,18 +37,18 @@ def test_a_host_names_its_leases_guests_mounts_and_programs(tmp_path, monkeypatc
     old = tmp_path / "old"
     old.mkdir()
     for name in ("QEMU_CONF", "LOCKD_CONF", "RUNNING"):
-        monkeypatch.setattr(system_node, name, tmp_path / name)
+        monkeypatch.setattr(on_node, name, tmp_path / name)
     files.write(tmp_path / "QEMU_CONF", 'lock_manager = "lockd"\n')
     files.write(tmp_path / "LOCKD_CONF", f'file_lockspace_dir = "{old}/.virtlockd"\n')
     for vm, part in (("uefi", "os"), ("moved", "metadata")):
         text = f"<domstatus><domain><{part}><nvram>{old}/v</nvram></{part}></domain></domstatus>"
         files.write(tmp_path / f"RUNNING/{vm}.xml", text)
     table = {"/": {"device": "a"}, str(old): {"device": "b"}, "/bound": {"device": "b"}}
-    monkeypatch.setattr(system_node.host, "mounts", lambda: table)
+    monkeypatch.setattr(on_node.host, "mounts", lambda: table)
     with subprocess.Popen(["cat"], cwd=old, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as cat:
         os.write(cat.stdin.fileno(), b"\n")
         cat.stdout.readline()  # it has its name by now
-        found = system_node.users_on_host(NodeContext(None, None, "h1"), str(old))
+        found = on_node.users_on_host(NodeContext(None, None, "h1"), str(old))
     assert found == [
         "the disk leases on h1",
         f"the running VM uefi ({old}/v) on h1",
@@ -59,8 +59,8 @@ def test_a_host_names_its_leases_guests_mounts_and_programs(tmp_path, monkeypatc
 
 def test_a_mount_that_was_adopted_or_left_by_version_1_0_is_never_removed(example, monkeypatch):
     def mounts(text):
-        monkeypatch.setattr(system_node.pacemaker, "require_cib", lambda _: text)
-        return system_node.mounts(NodeContext(None, None, "h1"), ["fs-vmstore"])
+        monkeypatch.setattr(on_node.pacemaker, "require_cib", lambda _: text)
+        return on_node.mounts(NodeContext(None, None, "h1"), ["fs-vmstore"])
 
     text = merge.edit(document.EMPTY, build(load(example("lab")), "sbd"))[0]
     assert mounts(text) == {"fs-vmstore-clone": "/srv/vmstore"}

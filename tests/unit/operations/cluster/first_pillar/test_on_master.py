@@ -17,13 +17,13 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError
-from kvmha.corosync import validate_version
-from kvmha.first_pillar import inventory
-from kvmha.first_pillar import system_master as system_init
-from kvmha.host import platforms
-from kvmha.pillar import load
-from kvmha.salt_adapter.system_salt_master import Master
-from kvmha.salt_adapter.system_salt_world import SaltWorld
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.world import SaltWorld
+from kvmha.operations.cluster.first_pillar import inventory
+from kvmha.operations.cluster.first_pillar import on_master as first_pillar
+from kvmha.stack.corosync import validate_version
+from kvmha.stack.host import platforms
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.fleet.minions import finished_job
 
@@ -72,7 +72,7 @@ def init(tmp_path, reports, monkeypatch):
         master = Master(
             opts | {"__cli": cli}, pillar or {}, simulation=RecordedWorld({"reports": reports})
         )
-        return system_init.create(master, (REQUIRED if typed is None else {}) | arguments)
+        return first_pillar.create(master, (REQUIRED if typed is None else {}) | arguments)
 
     return run
 
@@ -161,14 +161,14 @@ def test_api_and_silent_minions_are_refused(init, tmp_path):
 
 
 def test_steps_can_be_pasted_if_the_masters_user_cannot_write(init, tmp_path, monkeypatch):
-    write, root = system_init.files.write, tmp_path / "pillar"
+    write, root = first_pillar.files.write, tmp_path / "pillar"
 
     def as_user(path, text):
         if path.is_relative_to(root):
             raise PermissionError
         write(path, text)
 
-    monkeypatch.setattr(system_init.files, "write", as_user)
+    monkeypatch.setattr(first_pillar.files, "write", as_user)
     result = init(path="ha/alpha.sls")
     subprocess.run(["bash", "-ec", f"salt-run() {{ :; }}\n{result['next']}"], check=True)
     assert (root / "ha/alpha.sls").read_text() == text_of(result)

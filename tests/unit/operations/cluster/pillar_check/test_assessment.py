@@ -6,10 +6,10 @@ from itertools import combinations
 
 import pytest
 
-from kvmha.corosync import quorum
-from kvmha.first_pillar import host_loss
-from kvmha.first_pillar.assessment import assess
-from kvmha.pillar import load
+from kvmha.operations.cluster.pillar_check import host_loss
+from kvmha.operations.cluster.pillar_check.assessment import assess
+from kvmha.stack.corosync import quorum
+from kvmha.stack.pillar import load
 
 SBD = {"sbd": {"devices": ["/dev/mapper/fence"]}}
 BOARD = {"name": "bmc", "agent": "fence_redfish", "nodes": ["ash", "elm", "oak"]}

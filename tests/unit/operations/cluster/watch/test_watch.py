@@ -10,12 +10,12 @@ import pytest
 from rich.console import Console
 
 from kvmha.core.errors import KvmhaError
-from kvmha.drills.record import Record, StepRecord
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.observing.views.watch import changes, frame, watch
-from kvmha.pacemaker.transitions import Transition
-from kvmha.storage.format_health import Unreachable
+from kvmha.operations.cluster.watch import changes, frame, watch
+from kvmha.operations.drills.record import Record, StepRecord
+from kvmha.stack.pacemaker.transitions import Transition
+from kvmha.stack.storage.format_health import Unreachable
 from tests.support.observed import changed, observed
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")

@@ -11,7 +11,7 @@ from tests.conftest import ROOT
 from tests.support.terminal import Terminal
 
 PROGRAM = """
-from kvmha.observing.views.watch import watch
+from kvmha.operations.cluster.watch import watch
 from kvmha.core.wait import pause
 from tests.unit.operations.cluster.watch.test_watch import VIPS, cut, whole
 from tests.conftest import ROOT

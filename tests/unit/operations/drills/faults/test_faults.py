@@ -17,13 +17,13 @@ import yaml
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.wait import eventually
-from kvmha.drills.faults import format_packet_filter as packet_filter
-from kvmha.drills.faults import healing, scripts
-from kvmha.drills.faults import kinds as faults
-from kvmha.drills.faults.format_packet_filter import Peer
-from kvmha.drills.faults.healing import Piece
-from kvmha.drills.faults.system import KINDS
-from kvmha.pillar import load
+from kvmha.operations.drills.faults import format_packet_filter as packet_filter
+from kvmha.operations.drills.faults import healing, scripts
+from kvmha.operations.drills.faults import kinds as faults
+from kvmha.operations.drills.faults.faults import KINDS
+from kvmha.operations.drills.faults.format_packet_filter import Peer
+from kvmha.operations.drills.faults.healing import Piece
+from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 

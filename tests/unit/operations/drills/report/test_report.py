@@ -15,15 +15,15 @@ from lxml import etree
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.corosync.quorum import Outcome, Partition
-from kvmha.drills import report, system_records
-from kvmha.drills.record import Breach, Record, StepRecord
-from kvmha.drills.report import facts, junit, lanes, page
-from kvmha.drills.report import text as words
 from kvmha.observing.facts.aspects import Network
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
+from kvmha.operations.drills import report, system_records
+from kvmha.operations.drills.record import Breach, Record, StepRecord
+from kvmha.operations.drills.report import facts, junit, lanes, page
+from kvmha.operations.drills.report import text as report_text
+from kvmha.stack.corosync.quorum import Outcome, Partition
 from tests.conftest import ROOT
 from tests.support.drill_records import H1, H2, H3, RECORDS, THREE, look
 from tests.support.observed import changed as with_facts
@@ -41,7 +41,7 @@ def test_every_case_has_a_record_and_every_record_a_case():
 @every
 def test_words_and_junit_of_case(name):
     record = RECORDS[name]()
-    assert words.of_record(record) + "\n" == (CASES / name / "report.txt").read_text()
+    assert report_text.of_record(record) + "\n" == (CASES / name / "report.txt").read_text()
     assert junit.of_record(record) == (CASES / name / "junit.xml").read_text()
 
 
@@ -56,7 +56,7 @@ def test_a_record_comes_back_from_its_file(name, tmp_path):
 def test_the_same_record_gives_the_same_bytes_in_another_process():
     code = (
         "import hashlib; from tests.support.drill_records import RECORDS\n"
-        "from kvmha.drills import report\n"
+        "from kvmha.operations.drills import report\n"
         "print(hashlib.sha256(''.join(report.html(r()) for r in RECORDS.values()).encode())"
         ".hexdigest())"
     )
@@ -230,7 +230,7 @@ def test_records_that_stopped_early_or_saw_nonsense_have_reports():
             record = dataclasses.replace(nothing, steps=(step,), watched=samples)
             document = lxml.html.document_fromstring(report.html(record))
             assert len(document.xpath("//g[@class='node']")) == len(snapshot.nodes)
-            assert words.of_record(record) and junit.of_record(record)
+            assert report_text.of_record(record) and junit.of_record(record)
     assert "No step was reached" in report.html(nothing)
 
 
@@ -324,7 +324,9 @@ def test_what_did_not_pass_is_a_failure_always(verdict):
     bare = dataclasses.replace(RECORDS["partition3_with_fencing"](), verdict=verdict)
     assert 'failures="1"' in junit.of_record(bare)
     unhealed = dataclasses.replace(bare, verdict="passed", healed=False)
-    assert 'failures="1"' in junit.of_record(unhealed) and "NOT healed" in words.of_record(unhealed)
+    assert 'failures="1"' in junit.of_record(unhealed) and "NOT healed" in report_text.of_record(
+        unhealed
+    )
 
 
 def test_a_breach_that_nobody_watched_for_is_told():
@@ -353,7 +355,7 @@ def test_the_manuals_pictures_are_what_the_tool_draws(tmp_path):
 
 def test_who_has_no_drawsvg_is_told_how_to_get_it(monkeypatch):
     monkeypatch.setitem(sys.modules, "drawsvg", None)
-    drawing = ("kvmha.drills.report.", "kvmha.observing.views.page.")
+    drawing = ("kvmha.operations.drills.report.", "kvmha.observing.views.page.")
     for name in [name for name in sys.modules if name.startswith(drawing)]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.delattr(report, "page", raising=False)
@@ -364,7 +366,7 @@ def test_who_has_no_drawsvg_is_told_how_to_get_it(monkeypatch):
 def test_words_and_junit_want_no_drawsvg():
     code = (
         "import sys; sys.modules['drawsvg'] = None\n"
-        "from kvmha.drills import report; from kvmha.drills.report import junit, text as words"
+        "from kvmha.operations.drills import report; from kvmha.operations.drills.report import junit, text as words"
     )
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "_utils")}
     subprocess.run([sys.executable, "-c", code], env=environment, check=True)

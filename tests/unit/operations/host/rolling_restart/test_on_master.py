@@ -6,11 +6,11 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.deployment import restarts
-from kvmha.fencing import desired_sbd as sbd
-from kvmha.operations.rolling_restart import system_master as restart
-from kvmha.pacemaker.cib.watchdog_wait import NAME
-from kvmha.pillar import load
+from kvmha.operations.host.rolling_restart import on_master as restart
+from kvmha.stack.fencing import desired_sbd as sbd
+from kvmha.stack.host import desired_restarts
+from kvmha.stack.pacemaker.cib.watchdog_wait import NAME
+from kvmha.stack.pillar import load
 from tests.support.standin_minions import StandinMinions
 
 
@@ -27,8 +27,8 @@ class Nodes(StandinMinions):
 
     def plan_restart(self, name, _asked):
         running = sbd.settings(self.spec) | {"SBD_WATCHDOG_TIMEOUT": self.watchdogs[name]}
-        changes = tuple(restarts.of_sbd(self.spec, running, 0))
-        return Plan(changes, name, impact=restarts.impact(self.spec, name, [])).to_dict()
+        changes = tuple(desired_restarts.of_sbd(self.spec, running, 0))
+        return Plan(changes, name, impact=desired_restarts.impact(self.spec, name, [])).to_dict()
 
     def restart_services(self, name, asked):
         todo = self.plan_restart(name, asked)
@@ -115,7 +115,7 @@ def test_the_wait_is_shortened_without_the_first_node(run, nodes):
 def test_without_permission_nothing_restarts_and_the_command_is_told(run, nodes):
     plan = run(allow="")
     assert plan["changes"] == [] and nodes.done == []
-    assert len(plan["notes"]) == 3 and restarts.COMMAND in plan["notes"][0]
+    assert len(plan["notes"]) == 3 and desired_restarts.COMMAND in plan["notes"][0]
 
 
 @pytest.fixture

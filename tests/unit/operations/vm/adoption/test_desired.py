@@ -7,18 +7,18 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kvmha.adoption.verdict import Candidate, judge
 from kvmha.core import files, serialize
 from kvmha.core.errors import Refused
-from kvmha.pillar import load
-from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt import system_pending as pending
-from kvmha.vms.adopt.obstacles import of_parts
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain.pillar_entry import PathFacts, snippet
-from kvmha.vms.format_image import Image
+from kvmha.operations.vm.adoption import desired
+from kvmha.operations.vm.adoption.obstacles import of_parts
+from kvmha.operations.vm.adoption.verdict import Candidate, judge
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import pending_adoption
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.domain.pillar_entry import PathFacts, snippet
+from kvmha.stack.vms.format_image import Image
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/adopt").iterdir())
@@ -31,15 +31,15 @@ XML = (LIVE / "domain.xml").read_text()
 def told(case: Path, pillar, **here) -> str:
     """Return what an adoption says: refusals, or the plan with its snippet for the pillar."""
     recorded = yaml.safe_load((case / "seen.yaml").read_text())
-    reach = serialize.load(dict[str, adopt.Reach], recorded["reach"])
+    reach = serialize.load(dict[str, desired.Reach], recorded["reach"])
     xml = (case / "domain.xml").read_text()
     own = recorded["nodes"][HOST]
     own |= {"xml": xml, "placed": {"vmstore": xml} if own.get("placed") else {}, **here}
-    nodes = serialize.load(dict[str, adopt.Observed], recorded["nodes"])
+    nodes = serialize.load(dict[str, desired.Observed], recorded["nodes"])
     verdict = judge(
         pillar, load(pillar), Candidate("old1", HOST, nodes, reach), live=recorded["live"]
     )
-    if isinstance(verdict, adopt.Case):
+    if isinstance(verdict, desired.Case):
         return verdict.todo.text() + "\n"
     return "\n".join(["refused:", *verdict.obstacles]) + "\n"
 
@@ -91,9 +91,9 @@ def test_a_single_mount_needs_the_file_on_one_node_and_an_empty_drive_needs_none
     )
     single = {"name": "one", "type": "xfs", "device": "/dev/disk/by-id/scsi-1", "mount": "/srv/one"}
     pillar["storage"]["filesystems"].append(single)
-    reach = {"ha-host2": adopt.Reach({})}
+    reach = {"ha-host2": desired.Reach({})}
     assert len([*of_parts(load(pillar), root, reach)]) == 1
-    reach[HOST] = adopt.Reach({"/srv/one/old1/vda.qcow2": PathFacts(there=True)})
+    reach[HOST] = desired.Reach({"/srv/one/old1/vda.qcow2": PathFacts(there=True)})
     assert [*of_parts(load(pillar), root, reach)] == []
 
 
@@ -105,39 +105,39 @@ def test_an_entry_with_other_disks_is_refused(example):
 
 
 def test_a_deployment_creates_no_vm_that_awaits_its_adoption(example, tmp_path, monkeypatch):
-    monkeypatch.setattr(pending, "DEFINITIONS", tmp_path)
+    monkeypatch.setattr(pending_adoption, "DEFINITIONS", tmp_path)
     pillar = example("lab")
     pillar["storage"]["filesystems"][0]["mount"] = str(tmp_path)
     spec = load(pillar)
     vm, definition = spec.vms[0], tmp_path / "web1.xml"
-    definition.write_text(domain.render(build.build(spec, vm)))
-    pending.refuse(spec, vm)
+    definition.write_text(domain.render(domain_desired.build(spec, vm)))
+    pending_adoption.refuse(spec, vm)
 
     definition.write_text(XML)
-    (problem,) = pending.problems(spec)
+    (problem,) = pending_adoption.problems(spec)
     assert "old1.qcow2 (hint: adopt it first: salt-run kvmha.adopt_vm web1 test=True)" in problem
     definition.unlink()
     files.write(tmp_path / "web1/.adopting.json", "{}")
     with pytest.raises(Refused, match="interrupted during its copy"):
-        pending.refuse(spec, vm)
+        pending_adoption.refuse(spec, vm)
 
 
 def test_after_an_adoption_the_pillar_wants_nothing_more(example):
     """The snippet, planned against the XML that was placed and the disks that are there."""
     case = next(path for path in CASES if path.name == "running_goes_on_live")
     recorded = yaml.safe_load((case / "seen.yaml").read_text())
-    reach = serialize.load(dict[str, adopt.Reach], recorded["reach"])
+    reach = serialize.load(dict[str, desired.Reach], recorded["reach"])
     root = domain.parse((case / "domain.xml").read_text())
     pillar = example("lab")
     item = snippet(load(pillar), "old1", root, HOST, reach[HOST].paths)
     spec = load(pillar | {"vms": [*pillar["vms"], item]})
-    vm = build.find(spec, "old1")
-    placed = domain.render(domain_merge.merge(root, build.build(spec, vm)))
+    vm = domain_desired.find(spec, "old1")
+    placed = domain.render(domain_merge.merge(root, domain_desired.build(spec, vm)))
     for text in ("/dev/urandom", "host-passthrough", "11111111-2222-3333-4444-555555555555"):
         assert text in placed
     images = {vm.disks[0].file: Image(vm.disks[0].format, vm.disks[0].size)}
-    observed = build.Observed(mounted="ocfs2", folder=True, xml=placed, images=images)
-    assert build.plan(spec, vm, observed).changes == ()
+    observed = domain_desired.Observed(mounted="ocfs2", folder=True, xml=placed, images=images)
+    assert domain_desired.plan(spec, vm, observed).changes == ()
 
 
 @pytest.mark.parametrize(
@@ -152,4 +152,4 @@ def test_after_an_adoption_the_pillar_wants_nothing_more(example):
     ],
 )
 def test_the_name_by_which_every_node_finds_a_disk(path, names, stable):
-    assert adopt.stable_name(path, names) == stable
+    assert desired.stable_name(path, names) == stable

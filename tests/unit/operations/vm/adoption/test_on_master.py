@@ -7,12 +7,12 @@ import importlib.util
 import pytest
 import yaml
 
-from kvmha.adoption import system_master_vm as adopt
-from kvmha.adoption.system_salt_vm import as_state
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.migration.offers import HostCpu
-from kvmha.salt_adapter.system_salt_world import SaltWorld
+from kvmha.jobs.salt_adapter.world import SaltWorld
+from kvmha.operations.vm.adoption import on_master as adoption
+from kvmha.operations.vm.adoption.as_state import as_state
+from kvmha.stack.migration.offers import HostCpu
 from tests.conftest import ROOT
 from tests.support.standin_minions import StandinMinions
 
@@ -97,18 +97,18 @@ def master(nodes, make_master, example):
     ],
 )
 def test_steps_are_taken_once_and_in_order(master, nodes, live, steps):
-    adopt.apply(master, "old1", live=live, confirm="old1")
+    adoption.apply(master, "old1", live=live, confirm="old1")
     assert nodes.done == steps
-    assert adopt.apply(master, "old1", live=live, test=True)["changes"] == []
+    assert adoption.apply(master, "old1", live=live, test=True)["changes"] == []
 
 
 @pytest.mark.parametrize("last", ["shutdown", "xml", "definition", "resource"])
 def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
     nodes.last = last
     with pytest.raises(KeyboardInterrupt):
-        adopt.apply(master, "old1", confirm="old1")
+        adoption.apply(master, "old1", confirm="old1")
     nodes.last = ""
-    adopt.apply(master, "old1", confirm="old1")
+    adoption.apply(master, "old1", confirm="old1")
     assert nodes.resource == "managed" and nodes.vm == {}
     assert nodes.done.count("shutdown") == nodes.done.count("resource") == 1
 
@@ -116,7 +116,7 @@ def test_a_run_that_was_cut_short_is_continued(master, nodes, last):
 def test_the_work_of_a_killed_run_is_waited_for(master, nodes, monkeypatch):
     nodes.busy, pauses = 3, []  # at the first look, and twice more
     monkeypatch.setattr(SaltWorld, "pause", lambda *_: pauses.append(list(nodes.done)))
-    adopt.apply(master, "old1", confirm="old1")
+    adoption.apply(master, "old1", confirm="old1")
     assert pauses == [[], []] and nodes.resource == "managed"
 
 
@@ -130,7 +130,7 @@ def test_a_shutdown_needs_the_permission_that_the_hint_gives(master, nodes):
 def test_a_live_adoption_is_refused_if_pacemaker_would_move_the_vm(master, nodes):
     nodes.best_host = "ha-host2"
     with pytest.raises(Refused, match=f"would not leave it on {HOST}"):
-        adopt.apply(master, "old1", live=True, confirm="old1")
+        adoption.apply(master, "old1", live=True, confirm="old1")
     assert nodes.done == []
 
 
@@ -142,7 +142,7 @@ def test_a_state_may_bring_the_document(nodes, make_master, example):
 
 def test_nothing_is_done_without_the_vms_name(master, nodes):
     with pytest.raises(Refused, match="with confirm=old1"):
-        adopt.apply(master, "old1", live=True)
+        adoption.apply(master, "old1", live=True)
     assert nodes.done == []
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 from lxml import etree
 
-from kvmha.operations.vm_clone.desired import design
-from kvmha.pillar import load
-from kvmha.vm_backup.format_records import SavedDisk
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import complete
-from kvmha.vms.domain.desired_disks import seed_texts
+from kvmha.operations.vm.clone.desired import design
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup.format_records import SavedDisk
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import complete
+from kvmha.stack.vms.domain.desired_disks import seed_texts
 
 SOURCE = {
     "name": "web1",

@@ -5,10 +5,10 @@ from __future__ import annotations
 import shlex
 import zlib
 
-from kvmha.operations.vm_console.format_screenshot import as_png
-from kvmha.operations.vm_console.system_master import commands
-from kvmha.operations.vm_console.system_node import Consoles
-from kvmha.vms.libvirt.format_virsh import addresses
+from kvmha.operations.vm.console.format_screenshot import as_png
+from kvmha.operations.vm.console.on_master import commands
+from kvmha.operations.vm.console.on_node import Consoles
+from kvmha.stack.vms.libvirt.format_virsh import addresses
 
 DOMIFADDR = """\
  lo         00:00:00:00:00:00    ipv4         127.0.0.1/8

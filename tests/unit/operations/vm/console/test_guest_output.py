@@ -11,15 +11,15 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.calls.system_node_calls import Minion, NodeContext
 from kvmha.core import files
 from kvmha.core.runner import Result, Runner
-from kvmha.notifications.format_message import Message, webhook
-from kvmha.operations.vm_console import system_master as console
-from kvmha.operations.vm_console.format_screenshot import as_png
-from kvmha.operations.vm_console.system_node import consoles
-from kvmha.operations.vm_list.system_node import _addresses
-from kvmha.pillar import load
+from kvmha.operations.vm.console import on_master as console
+from kvmha.operations.vm.console.format_screenshot import as_png
+from kvmha.operations.vm.console.on_node import consoles
+from kvmha.operations.vm.listing.on_node import _addresses
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.notifications.format_message import Message, webhook
+from kvmha.stack.pillar import load
 
 PNG = as_png(b"P6\n1 1\n255\nrgb")
 INTERFACES = {

@@ -9,11 +9,11 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
-from kvmha.operations.vm_import import desired, format_ovf, format_vmx
-from kvmha.operations.vm_import.desired import Abilities, Drivers, Survey
-from kvmha.operations.vm_import.machine import Card, Machine, SourceDisk
-from kvmha.pillar import load
-from kvmha.vms.domain.desired import complete
+from kvmha.operations.vm.importing import desired, format_ovf, format_vmx
+from kvmha.operations.vm.importing.desired import Abilities, Drivers, Survey
+from kvmha.operations.vm.importing.machine import Card, Machine, SourceDisk
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain.desired import complete
 from tests.support.check_all import check_all
 from tests.support.real.exported_vms import (
     BOOTS_DATA,

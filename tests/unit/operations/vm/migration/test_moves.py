@@ -9,11 +9,11 @@ import yaml
 
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.unknown import Unknown
-from kvmha.jobs.system_nodes import SILENT
-from kvmha.migration import moves as migration
-from kvmha.pillar import load
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import needs as domain_needs
+from kvmha.jobs.nodes import SILENT
+from kvmha.operations.vm.migration import moves as migration
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import needs as domain_needs
 from tests.conftest import ROOT
 from tests.support.offers import offer_of
 

@@ -8,24 +8,23 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.config_backup import system_restore
 from kvmha.core import files, xml_text
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.host import system as host
-from kvmha.operations.vm_rename import system_files as renames
-from kvmha.operations.vm_rename.substitution import Substitution
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge
-from kvmha.pillar import load
-from kvmha.resources import desired as desired_cib
-from kvmha.spec.cluster import xml_path
-from kvmha.vm_backup.store.system_source import holding
-from kvmha.vms import desired_monitor
-from kvmha.vms import system_claims as claims
-from kvmha.vms.domain import desired
-from kvmha.vms.domain import system as vm_domain
-from kvmha.vms.firmware import system as firmware
+from kvmha.model.cluster import xml_path
+from kvmha.operations.cluster.config_backup import restore
+from kvmha.operations.vm.rename import files as renames
+from kvmha.operations.vm.rename.substitution import Substitution
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.vm_backup.store.source import holding
+from kvmha.stack.vms import claims, desired_monitor
+from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import system_definition as vm_domain
+from kvmha.stack.vms.firmware import firmware
 
 CARD = {"interfaces": [{"bridge": "br0", "mac": "52:54:00:00:00:0a"}]}
 UUID = "aaaaaaaa-1111-2222-3333-444444444444"
@@ -193,7 +192,7 @@ def test_the_cib_is_as_if_the_vm_had_always_had_its_name(site, tmp_path):
     def wanted(name):
         keys = {"tier": "web", "prefer": ["ha-host1"], "monitor": {"guest_agent": True}}
         vms = vm(name, **keys), vm("db", **keys), vm("app-2", prefer=["ha-host1"])
-        return desired_cib.build(site.load(*vms)[0], "fence_sbd")
+        return resources_desired.build(site.load(*vms)[0], "fence_sbd")
 
     site.pillar["tiers"] = [{"name": "web", "vip": {"address": "192.0.2.9/24"}}]
     root = cib.parse(merge.edit(cib.EMPTY, wanted("app"))[0])
@@ -202,10 +201,12 @@ def test_the_cib_is_as_if_the_vm_had_always_had_its_name(site, tmp_path):
 
 
 def test_a_backup_of_the_configuration_does_not_bring_the_old_name_back(site):
-    changes = merge.edit(cib.EMPTY, desired_cib.build(site.load(vm("app1"))[0], "fence_sbd"))[1]
-    system_restore._refuse_outgrown(site.load(vm("wiki"))[0], changes)
+    changes = merge.edit(cib.EMPTY, resources_desired.build(site.load(vm("app1"))[0], "fence_sbd"))[
+        1
+    ]
+    restore._refuse_outgrown(site.load(vm("wiki"))[0], changes)
     with pytest.raises(Refused, match="vm-app1"):
-        system_restore._refuse_outgrown(site.load(vm("wiki", "app1"))[0], changes)
+        restore._refuse_outgrown(site.load(vm("wiki", "app1"))[0], changes)
 
 
 def test_backups_of_an_earlier_vm_with_the_new_name_are_found_by_their_names(tmp_path):

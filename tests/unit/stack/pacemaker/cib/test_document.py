@@ -11,9 +11,9 @@ from lxml import etree
 from kvmha.core.errors import InvalidInput
 from kvmha.core.plan import Action
 from kvmha.core.runner import Runner
-from kvmha.pacemaker import system as pacemaker
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load_part
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
 from tests.conftest import ROOT
 from tests.support import round_trip
 

@@ -10,12 +10,12 @@ import pytest
 import yaml
 from lxml import etree
 
-from kvmha.pacemaker import system_archive as cib_archive
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import marks as cib_marks
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
+from kvmha.stack.pacemaker import archive as pacemaker_archive
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import marks as cib_marks
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired as resources_desired
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/cib_marks").iterdir())
@@ -40,7 +40,7 @@ def utc(monkeypatch):
 def read(folder, unmanaged="report"):
     case = yaml.safe_load((folder / "case.yaml").read_text())
     part = load_part({"cib": case.get("cib", {}), "unmanaged": unmanaged})
-    desired = build.of_words(part.cib, unmanaged=unmanaged)
+    desired = resources_desired.of_words(part.cib, unmanaged=unmanaged)
     now = datetime.fromisoformat(case["now"]).replace(tzinfo=timezone.utc).timestamp()
     return (folder / "observed.xml").read_text(), desired, now, case["live"]
 
@@ -49,7 +49,7 @@ def notes(folder):
     text, desired, now, live = read(folder)
     new, _, _ = cib_merge.edit(text, desired)
     archive = folder / "archive"
-    return cib_archive.notes(text, new, desired.tree, live=live, folder=archive, now=now)
+    return pacemaker_archive.notes(text, new, desired.tree, live=live, folder=archive, now=now)
 
 
 def test_notes_are_the_recorded_ones(folder):
@@ -61,9 +61,9 @@ def test_only_what_the_pillar_says_is_undone_even_where_all_else_goes(folder):
     case = yaml.safe_load((folder / "case.yaml").read_text())
     resources = {"resources": _resources(text)} if "cib" not in case else case["cib"]
     part = load_part({"cib": resources, "unmanaged": "remove"})
-    desired = build.of_words(part.cib, unmanaged="remove")
+    desired = resources_desired.of_words(part.cib, unmanaged="remove")
     new, _, _ = cib_merge.edit(text, desired)
-    notes_told = cib_archive.notes(text, new, desired.tree, live=False, now=now)
+    notes_told = pacemaker_archive.notes(text, new, desired.tree, live=False, now=now)
     undone = [line for line in notes_told if not line.endswith("left as it is")]
     assert undone == [line for line in notes(folder) if line.endswith("this plan undoes it")]
 
@@ -85,7 +85,9 @@ def _resource(element):
 def test_data_says_what_the_notes_say():
     folder = next(case for case in CASES if case.name == "set_by_crm_resource")
     text, _, now, _ = read(folder)
-    (mark,) = cib_archive.marks_as_data(text, None, live=True, folder=folder / "archive", now=now)
+    (mark,) = pacemaker_archive.marks_as_data(
+        text, None, live=True, folder=folder / "archive", now=now
+    )
     assert mark == {
         "address": "cib:primitive/vm-web1/meta/target-role",
         "about": "vm-web1",
@@ -101,8 +103,8 @@ def test_data_says_what_the_notes_say():
 
 
 def test_without_a_mark_no_file_is_opened(monkeypatch):
-    monkeypatch.setattr(cib_archive, "_versions", None)
-    assert cib_archive.notes(cib.EMPTY, cib.EMPTY, None, live=True) == []
+    monkeypatch.setattr(pacemaker_archive, "_versions", None)
+    assert pacemaker_archive.notes(cib.EMPTY, cib.EMPTY, None, live=True) == []
 
 
 def test_no_more_files_are_read_than_needed(tmp_path, monkeypatch):
@@ -118,7 +120,7 @@ def test_a_time_that_nobody_understands_is_no_age():
     text = cib.EMPTY.replace("<crm_config/>", MAINTENANCE)
     text = text.replace("<cib ", '<cib cib-last-written="?" ')
     (mark,) = cib_marks.marks(cib.parse(text))
-    ages = cib_archive.ages(cib.parse(text), text, [mark], Path("/nowhere"))
+    ages = pacemaker_archive.ages(cib.parse(text), text, [mark], Path("/nowhere"))
     assert cib_marks.text(mark, ages[mark], 0) == (
         "the cluster was put into maintenance (maintenance-mode=true, age unknown)"
     )
@@ -135,7 +137,7 @@ def test_a_second_move_has_its_own_age(tmp_path):
         (tmp_path / name).write_text(text)
     (tmp_path / "cib.last").write_text("1")
     (mark,) = cib_marks.marks(root)
-    since = cib_archive.ages(root, text, [mark], tmp_path)[mark]
+    since = pacemaker_archive.ages(root, text, [mark], tmp_path)[mark]
     assert (since.how, since.time) == ("set", 8 * 3600)
 
 

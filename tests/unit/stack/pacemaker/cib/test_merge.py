@@ -13,12 +13,12 @@ from hypothesis import strategies as st
 from lxml import etree
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pacemaker import desired_xml as cib_codec
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import ids as cib_ids
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.schema import Cib
-from kvmha.pillar import load_part
+from kvmha.model.cib import Cib
+from kvmha.stack.pacemaker import desired_xml
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import ids
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
 from tests.support import round_trip
 from tests.support.strategies import cib_words, texts
 
@@ -40,9 +40,9 @@ def made(pillar: dict) -> str:
 @given(cib_words())
 def test_what_is_encoded_is_decoded_again(words):
     decoded = load_part({"cib": words}).cib
-    element = cib_codec.encode(decoded, "configuration")
-    cib_ids.fill(element, ())
-    assert load_part({"cib": cib_codec.decode(Cib, element)}).cib == decoded
+    element = desired_xml.encode(decoded, "configuration")
+    ids.fill(element, ())
+    assert load_part({"cib": desired_xml.decode(Cib, element)}).cib == decoded
 
 
 @examples

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import InvalidInput, KvmhaError
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
 from tests.support import round_trip
 
 WEB = {"id": "web", "agent": "ocf:heartbeat:apache"}

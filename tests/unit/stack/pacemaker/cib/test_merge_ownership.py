@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 from lxml import etree
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load
-from kvmha.resources import desired as build
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired as resources_desired
 from tests.conftest import ROOT
 from tests.support import round_trip, taken_out
 from tests.support.strategies import cib_words
@@ -74,7 +74,7 @@ def test_an_exported_cib_is_not_overruled_by_defaults(name, example):
 def of_cluster(pillar):
     spec = load(pillar)
     names = [key for device in spec.fencing.devices for key in device.secrets.values()]
-    return build.build(spec, "external/sbd", secrets=dict.fromkeys(names, "a secret"))
+    return resources_desired.build(spec, "external/sbd", secrets=dict.fromkeys(names, "a secret"))
 
 
 CASES = sorted((ROOT / "tests/cases/cib_ownership").iterdir())

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pillar import load_part
-from kvmha.resources import desired as build
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import desired as resources_desired
 
 DUMMY = '<primitive id="d" class="ocf" provider="heartbeat" type="Dummy"/>'
 MEMBERS = [{"id": "d", "agent": "ocf:heartbeat:Dummy"}]
@@ -17,7 +17,7 @@ def planned(pillar, *, crm="", nodes="", resources=""):
     text = cib.EMPTY.replace("<crm_config/>", f"<crm_config>{crm}</crm_config>")
     text = text.replace("<nodes/>", f"<nodes>{nodes}</nodes>")
     text = text.replace("<resources/>", f"<resources>{resources}</resources>")
-    desired = build.of_words(load_part({"cib": pillar}).cib, unmanaged="report")
+    desired = resources_desired.of_words(load_part({"cib": pillar}).cib, unmanaged="report")
     _, changes, notes = cib_merge.edit(text, desired)
     return [change.text() for change in changes], notes
 

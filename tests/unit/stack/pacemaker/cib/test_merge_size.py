@@ -9,10 +9,10 @@ from __future__ import annotations
 from lxml import etree
 
 from benchmarks.vms_inside import document
-from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.pacemaker.cib.merge import merge
-from kvmha.pillar import load
-from kvmha.resources.desired import build
+from kvmha.stack.pacemaker.cib.document import EMPTY
+from kvmha.stack.pacemaker.cib.merge import merge
+from kvmha.stack.pillar import load
+from kvmha.stack.resources.desired import build
 
 
 def xpath_work(vms: int) -> list[int]:

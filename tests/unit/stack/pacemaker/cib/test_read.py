@@ -6,7 +6,7 @@ import pytest
 from lxml import etree
 
 from kvmha.core.typed_values import INFINITY, score_text
-from kvmha.pacemaker.cib.read import Pair, Reading, holds, number
+from kvmha.stack.pacemaker.cib.read import Pair, Reading, holds, number
 from tests.support.check_all import check_all
 
 CIB = """\

@@ -5,15 +5,15 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
-from kvmha.config_backup import older_cib
 from kvmha.core.xml_text import text_of
-from kvmha.deployment import outline
-from kvmha.deployment.cluster_plan import CLUSTER, Line
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge, settings, versions
-from kvmha.pacemaker.cib.read import Reading
-from kvmha.pillar import load
-from kvmha.resources import desired, retries
+from kvmha.operations.cluster.config_backup import older_cib
+from kvmha.operations.deployment import outline
+from kvmha.operations.deployment.cluster_plan import CLUSTER, Line
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge, settings, versions
+from kvmha.stack.pacemaker.cib.read import Reading
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired, retries
 
 NAME = "migration-threshold"
 

@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from kvmha.pacemaker.cib import document as cib
-from kvmha.pacemaker.cib import merge as cib_merge
-from kvmha.pacemaker.cib import watchdog_wait
-from kvmha.pillar import load
-from kvmha.resources import desired as build
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pacemaker.cib import watchdog_wait
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
 
 NAMES = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
 
@@ -27,7 +27,7 @@ def standing(name, value):
 def wanted_wait(example, changed):
     def wanted(watchdog):
         data = changed(example("diskless"), {"fencing.sbd.watchdog_timeout": watchdog})
-        return build.build(load(data), "external/sbd", "fencing")
+        return desired.build(load(data), "external/sbd", "fencing")
 
     return wanted
 

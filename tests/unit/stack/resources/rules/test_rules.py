@@ -13,9 +13,9 @@ from hypothesis import strategies as st
 
 from kvmha.core import graph
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load, load_part
-from kvmha.resources import desired as cib_build
-from kvmha.resources.rules.objects import Objects, score
+from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import desired
+from kvmha.stack.resources.rules.objects import Objects, score
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 from tests.support.junk import spoil
@@ -63,7 +63,7 @@ def codes(example):
 @pytest.mark.parametrize("name", ["lab", "minimal", "two_node", "three_node"])
 def test_rules_see_the_very_objects_that_are_built(example, name):
     spec = load(example(name))
-    tree = cib_build.build(spec, "external/sbd").tree
+    tree = desired.build(spec, "external/sbd").tree
     objects = Objects(spec)
     built = tree.xpath("resources//primitive | resources//clone")
     assert [element.get("id") for element in built] == [

@@ -7,10 +7,10 @@ from lxml import etree
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption
-from kvmha.pacemaker import format_crm_mon as crm_mon
-from kvmha.pacemaker import format_crm_simulate as crm_simulate
-from kvmha.resources.transition import consequences, services
-from kvmha.resources.transition.services import Service
+from kvmha.stack.pacemaker import format_crm_mon as crm_mon
+from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
+from kvmha.stack.resources.transition import consequences, services
+from kvmha.stack.resources.transition.services import Service
 
 VM = Change(Action.UPDATE, "cib:primitive/vm-a/param/config", "/a", "/b")
 ABOUT = {"vm-a": {"vm-a"}}

@@ -6,11 +6,11 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action
-from kvmha.pillar import load
-from kvmha.storage.lvm import desired_conf as clvm
-from kvmha.storage.lvm import format_conf as lvm_conf
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.lvm import desired_conf
+from kvmha.stack.storage.lvm import format_conf as lvm_conf
 
-HOST = clvm.ObservedHost()
+HOST = desired_conf.ObservedHost()
 SHIPPED = """\
 # This is an example configuration file.
 config {
@@ -78,19 +78,19 @@ def test_what_lvm_would_not_read_is_refused(text):
 
 def test_the_locking_of_lvmlockd_is_what_its_agent_sets(example):
     spec = load(example("shared_lvm"))
-    plan = clvm.plan_config(spec, SHIPPED, HOST)
+    plan = desired_conf.plan_config(spec, SHIPPED, HOST)
     assert [(change.action, change.address, change.new) for change in plan.changes] == [
         (Action.CREATE, "lvm.conf:global/use_lvmlockd", "1"),
         (Action.DELETE, "lvm.conf:global/locking_type", None),
     ]
     # What the agent ocf:heartbeat:lvmlockd does by sed to this file leads to the same.
     agents = SHIPPED.replace("\tlocking_type = 3\n", "") + "\nglobal {\n    use_lvmlockd = 1\n}\n"
-    assert not clvm.plan_config(spec, agents, HOST)
+    assert not desired_conf.plan_config(spec, agents, HOST)
 
 
 def test_clvmd_as_configuration_only_its_daemon_can_run_nowhere_here(example, changed):
     old = load(changed(example("shared_lvm"), {"storage.lvm": {"backend": "clvmd"}, **EXCLUSIVE}))
-    assert [change.text() for change in clvm.plan_config(old, SHIPPED, HOST).changes] == [
+    assert [change.text() for change in desired_conf.plan_config(old, SHIPPED, HOST).changes] == [
         "+ lvm.conf:global/use_lvmlockd = 0",
         "+ lvm.conf:global/use_lvmetad = 0",
     ]
@@ -102,17 +102,17 @@ EXCLUSIVE = {"storage.volume_groups[0].volumes[1].access": "exclusive"}
 def test_a_filter_is_compared_without_its_blanks(example, changed):
     changes = {"storage.lvm": {"filter": ["a|^/dev/mapper/|", "r|.*|"]}}
     spec = load(changed(example("shared_lvm"), changes))
-    new = lvm_conf.edit(SHIPPED, clvm.settings(spec, SHIPPED, HOST))
+    new = lvm_conf.edit(SHIPPED, desired_conf.settings(spec, SHIPPED, HOST))
     assert '\tglobal_filter = [ "a|^/dev/mapper/|", "r|.*|" ]\n' in new
-    assert not clvm.plan_config(spec, new.replace('", "r', '","r'), HOST)
+    assert not desired_conf.plan_config(spec, new.replace('", "r', '","r'), HOST)
 
 
 def test_nothing_is_touched_without_volume_groups(example):
-    assert not clvm.plan_config(load(example("three_node")), SHIPPED, HOST)
+    assert not desired_conf.plan_config(load(example("three_node")), SHIPPED, HOST)
 
 
 def test_a_deactivation_must_wait_for_an_open_volume(example):
     text = "activation { retry_deactivation = 0 }"
-    wanted = clvm.settings(load(example("shared_lvm")), text, HOST)
+    wanted = desired_conf.settings(load(example("shared_lvm")), text, HOST)
     assert wanted["activation/retry_deactivation"] == "1"
-    assert not clvm.plan_config(load(example("three_node")), text, HOST)
+    assert not desired_conf.plan_config(load(example("three_node")), text, HOST)

@@ -9,10 +9,10 @@ import pytest
 from kvmha.core.consent import UNKNOWN, Note, Signature
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption
-from kvmha.pillar import load
-from kvmha.storage.ocfs2 import desired as ocfs2
-from kvmha.storage.ocfs2 import format as ocfs2_volume
-from kvmha.storage.ocfs2.format import Volume
+from kvmha.stack.pillar import load
+from kvmha.stack.storage.ocfs2 import desired as ocfs2
+from kvmha.stack.storage.ocfs2 import format as ocfs2_format
+from kvmha.stack.storage.ocfs2.format import Volume
 
 GIB = 1024**3
 OCFS2 = (Signature("ocfs2", "vmstore", "u"),)
@@ -210,5 +210,5 @@ def test_slot_map_and_root_folder_are_read():
         "debugfs: ls /\n\t5  16 1 2  .\n\t5  16 2 2  ..\n\t7  16 4 2  my vm\n"
         "debugfs: slotmap\n\tSlot#   Node#\n\t    0       1\n\t    1      12\ndebugfs: \n"
     )
-    assert ocfs2_volume.parse(text) == Volume("vm store", "AB", "o2cb", "", 4, ("my vm",), (1, 12))
-    assert ocfs2_volume.parse("open: Bad magic number in superblock") is None
+    assert ocfs2_format.parse(text) == Volume("vm store", "AB", "o2cb", "", 4, ("my vm",), (1, 12))
+    assert ocfs2_format.parse("open: Bad magic number in superblock") is None

@@ -7,12 +7,11 @@ import dataclasses
 import pytest
 
 from kvmha.core.errors import InvalidInput, KvmhaError
-from kvmha.host import format_fstab as fstab
-from kvmha.pillar import load, load_storage
-from kvmha.resources.shorthands import shorthand
-from kvmha.storage.ocfs2 import desired_o2cb as o2cb
-from kvmha.storage.ocfs2 import format_o2cb as o2cb_conf
-from kvmha.storage.ocfs2 import system_mounts as mounts
+from kvmha.stack.host import format_fstab as fstab
+from kvmha.stack.pillar import load, load_storage
+from kvmha.stack.resources.shorthands import shorthand
+from kvmha.stack.storage.ocfs2 import desired_o2cb as o2cb
+from kvmha.stack.storage.ocfs2 import format_o2cb, mounts
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/o2cb").iterdir())
@@ -40,29 +39,29 @@ def case(request):
 
 def test_plan_and_file_are_the_recorded_ones(case, spec):
     folder, text, desired = case
-    stanzas = o2cb_conf.parse(text)
-    lines = [change.text() for change in o2cb_conf.diff(stanzas, o2cb.cluster(spec))]
+    stanzas = format_o2cb.parse(text)
+    lines = [change.text() for change in format_o2cb.diff(stanzas, o2cb.cluster(spec))]
     assert lines == (folder / "plan.txt").read_text().splitlines()
-    new = o2cb_conf.changed(stanzas, o2cb.cluster(spec))
-    assert o2cb_conf.render(new) == desired
-    assert not o2cb_conf.diff(o2cb_conf.parse(desired), o2cb.cluster(spec))
+    new = format_o2cb.changed(stanzas, o2cb.cluster(spec))
+    assert format_o2cb.render(new) == desired
+    assert not format_o2cb.diff(format_o2cb.parse(desired), o2cb.cluster(spec))
 
 
 def test_what_is_not_changed_is_kept_byte_for_byte(case):
     _, text, desired = case
     for conf in (text, desired):
-        assert o2cb_conf.render(o2cb_conf.parse(conf)) == conf
+        assert format_o2cb.render(format_o2cb.parse(conf)) == conf
 
 
 def test_a_cluster_leaves_with_all_that_belongs_to_it(case):
     _, text, desired = case
-    left = o2cb_conf.render(o2cb_conf.without(o2cb_conf.parse(desired), "epsilon"))
+    left = format_o2cb.render(format_o2cb.without(format_o2cb.parse(desired), "epsilon"))
     assert "epsilon" not in left
     assert left.count("old") == text.count("old")
 
 
 def files(spec):
-    conf = o2cb_conf.render(o2cb_conf.changed((), o2cb.cluster(spec)))
+    conf = format_o2cb.render(format_o2cb.changed((), o2cb.cluster(spec)))
     config = "".join(f"{key}={value}\n" for key, value in o2cb.settings(spec).items())
     return o2cb.ObservedFiles(conf, config, None, enabled=True)
 

@@ -7,15 +7,15 @@ from dataclasses import replace
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.pillar import load
-from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vms import system_places as places
-from kvmha.vms.cdrom import desired as cdrom
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain.desired import Observed, build, complete
-from kvmha.vms.domain.desired_disks import FINISHED, Block, ObservedDisks
-from kvmha.vms.domain.live import live
-from kvmha.vms.install import system_by_hand as by_hand
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vms import places
+from kvmha.stack.vms.cdrom import desired as cdrom
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired import Observed, build, complete
+from kvmha.stack.vms.domain.desired_disks import FINISHED, Block, ObservedDisks
+from kvmha.stack.vms.domain.live import live
+from kvmha.stack.vms.install import by_hand
 
 ONE, TWO = "/srv/vmstore/iso/one.iso", "/srv/vmstore/iso/two.iso"
 
@@ -69,7 +69,7 @@ def test_the_drive_gives_way_to_a_disk_and_a_boot_order_of_the_pillar(deploy):
 
 
 def test_a_restored_vm_has_its_drive_but_no_file_that_the_backup_names(deploy):
-    root, left_out = restore_domain.hardware(deploy(cdrom=ONE), "db1", [])
+    root, left_out = desired_domain.hardware(deploy(cdrom=ONE), "db1", [])
     assert not left_out
     assert cdrom.drive_of(deploy(root)).find("source") is None
 
@@ -95,7 +95,7 @@ def test_an_empty_drive_does_not_keep_a_cd_of_the_domain_from_booting(deploy):
 
 
 def test_the_boot_order_of_a_copy_gives_way_to_that_of_the_pillar(deploy):
-    root = deploy(restore_domain.hardware(deploy(), "db1", [])[0])
+    root = deploy(desired_domain.hardware(deploy(), "db1", [])[0])
     assert root.xpath("os/boot/@dev") == ["hd", "cdrom"]
     order = {"devices": {"disks": [{"target": {"dev": "vda"}, "boot": {"order": 1}}]}}
     root = deploy(root, disks=[{"file": "a.raw", "size": "1GiB"}], domain=order)

@@ -9,13 +9,13 @@ import pytest
 import yaml
 
 from kvmha.core.errors import InvalidInput, KvmhaError
-from kvmha.pillar import load
-from kvmha.vms import desired_monitor as guest_monitor
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.domain.identity import derived_mac
-from kvmha.vms.format_image import Image
+from kvmha.stack.pillar import load
+from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.domain.identity import derived_mac
+from kvmha.stack.vms.format_image import Image
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases/domain"
@@ -27,7 +27,7 @@ def case_parts(case: Path):
     spec = load(document.get("kvmha", document))
     recorded = yaml.safe_load((case / "observed.yaml").read_text())
     xml = case / "observed.xml"
-    observed = build.Observed(
+    observed = domain_desired.Observed(
         mounted=recorded.get("mounted", ""),
         folder=recorded.get("folder", False),
         xml=xml.read_text() if xml.exists() else None,
@@ -39,7 +39,7 @@ def case_parts(case: Path):
 
 @pytest.mark.parametrize("case", sorted(CASES.iterdir()), ids=lambda path: path.name)
 def test_plan_of_case(case):
-    plan = build.plan(*case_parts(case))
+    plan = domain_desired.plan(*case_parts(case))
     assert plan.text() + "\n" == (case / "plan.txt").read_text()
 
 
@@ -47,17 +47,17 @@ def test_plan_of_case(case):
 def test_the_written_xml_leaves_nothing_to_change(case, monkeypatch):
     monkeypatch.setattr("uuid.uuid4", lambda: "43dc0cf8-809b-4adb-9bea-a9abb5f3d90e")
     spec, vm, observed = case_parts(case)
-    text = build.desired_xml(spec, vm, observed)
+    text = domain_desired.desired_xml(spec, vm, observed)
     if (case / "wanted.xml").exists():
         assert text == (case / "wanted.xml").read_text()
-    after = build.Observed(
+    after = domain_desired.Observed(
         mounted="ocfs2",
         folder=True,
         xml=text or observed.xml,
         images={disk.file: Image(disk.format or "raw", disk.size) for disk in vm.disks},
-        monitor=guest_monitor.script(spec, vm) if vm.monitor else None,
+        monitor=desired_monitor.script(spec, vm) if vm.monitor else None,
     )
-    assert build.plan(spec, vm, after).text() == ""
+    assert domain_desired.plan(spec, vm, after).text() == ""
 
 
 @pytest.mark.parametrize(("kind", "size"), [("qcow2", 1_181_116_416), ("raw", 1_181_116_006)])
@@ -66,10 +66,12 @@ def test_a_disk_is_rounded_up_to_a_sector_and_an_existing_one_is_left_alone(kind
     document = yaml.safe_load((CASES / "existing_disk_of_other_size/spec.yaml").read_text())
     document["vms"][0]["disks"] = [{"file": "data", "format": kind, "size": "1.1GiB"}]
     (vm,) = (spec := load(document)).vms
-    observed = build.Observed(mounted="ocfs2", folder=True, images={"data": Image(kind, size)})
-    observed = replace(observed, xml=build.desired_xml(spec, vm, observed))
+    observed = domain_desired.Observed(
+        mounted="ocfs2", folder=True, images={"data": Image(kind, size)}
+    )
+    observed = replace(observed, xml=domain_desired.desired_xml(spec, vm, observed))
     assert vm.disks[0].size == 1_181_116_416
-    assert build.plan(spec, vm, observed).text() == ""
+    assert domain_desired.plan(spec, vm, observed).text() == ""
 
 
 @pytest.fixture(name="spec")
@@ -78,9 +80,11 @@ def lab_spec():
 
 
 def test_uuid_and_mac_are_the_same_at_every_run_and_differ_between_vms():
-    assert build.domain_uuid("alpha", "web1") == "5e6cbbdc-e092-5378-bdca-b0263df811b5"
-    assert build.domain_uuid("alpha", "web2") != build.domain_uuid("alpha", "web1")
-    assert build.domain_uuid("beta", "web1") != build.domain_uuid("alpha", "web1")
+    assert domain_desired.domain_uuid("alpha", "web1") == "5e6cbbdc-e092-5378-bdca-b0263df811b5"
+    assert domain_desired.domain_uuid("alpha", "web2") != domain_desired.domain_uuid(
+        "alpha", "web1"
+    )
+    assert domain_desired.domain_uuid("beta", "web1") != domain_desired.domain_uuid("alpha", "web1")
     addresses = {derived_mac("alpha", vm, index) for vm in "ab" for index in (0, 1)}
     assert len(addresses) == 4
     assert all(address.startswith("52:54:00:") for address in addresses)
@@ -115,7 +119,7 @@ def test_an_entity_is_not_read_from_a_file(tmp_path):
 
 
 def test_every_value_that_is_built_has_an_address(spec):
-    values = domain.values(build.build(spec, spec.vms[0]))
+    values = domain.values(domain_desired.build(spec, spec.vms[0]))
     assert values["memory"] == "32MiB"
     assert values["disk[hda].source@file"] == "/srv/vmstore/web1/disk0.raw"
     assert values["disk[hda].driver@cache"] == "none"
@@ -124,11 +128,11 @@ def test_every_value_that_is_built_has_an_address(spec):
 
 def test_letters_of_disks_follow_their_bus():
     spec, vm, _ = case_parts(CASES / "new_vm")
-    assert list(domain.disk_files(build.build(spec, vm))) == ["vda", "vdb"]
+    assert list(domain.disk_files(domain_desired.build(spec, vm))) == ["vda", "vdb"]
 
 
 def test_a_change_of_any_owned_value_is_seen(spec):
-    desired = build.build(spec, spec.vms[0])
+    desired = domain_desired.build(spec, spec.vms[0])
     text = domain.render(desired)
     for address, value in domain.values(desired).items():
         if address in ("uuid", "features.acpi", "features.apic"):
@@ -158,23 +162,28 @@ def _spoil(root, value):
 
 def test_an_unknown_vm_is_named_with_those_that_are_known(spec):
     with pytest.raises(InvalidInput, match=r"there is no VM 'web9' \(hint: known: web1\)"):
-        build.find(spec, "web9")
+        domain_desired.find(spec, "web9")
 
 
 def test_another_observation_gives_another_digest():
     spec, vm, observed = case_parts(CASES / "new_vm")
-    other = build.Observed(mounted="ocfs2", folder=True)
-    assert build.plan(spec, vm, observed).digest != build.plan(spec, vm, other).digest
+    other = domain_desired.Observed(mounted="ocfs2", folder=True)
+    assert (
+        domain_desired.plan(spec, vm, observed).digest
+        != domain_desired.plan(spec, vm, other).digest
+    )
 
 
 def test_a_vm_from_before_the_panic_device_gets_one_only_on_request(example, changed, monkeypatch):
     spec = load(example("lab"))
     with monkeypatch.context() as earlier:
-        earlier.setattr(build.desired_hardware, "_PANIC", "")
-        old = build.Observed(xml=build.desired_xml(spec, spec.vms[0], build.Observed()))
-    assert "panic" not in old.xml and build.desired_xml(spec, spec.vms[0], old) is None
+        earlier.setattr(domain_desired.desired_hardware, "_PANIC", "")
+        old = domain_desired.Observed(
+            xml=domain_desired.desired_xml(spec, spec.vms[0], domain_desired.Observed())
+        )
+    assert "panic" not in old.xml and domain_desired.desired_xml(spec, spec.vms[0], old) is None
     wish = {"on_crash": "preserve", "devices": {"panics": [{"model": "isa"}]}}
     spec = load(changed(example("lab"), {"vms[0].domain": wish}))
-    for observed in (old, build.Observed()):
-        text = build.desired_xml(spec, spec.vms[0], observed)
+    for observed in (old, domain_desired.Observed()):
+        text = domain_desired.desired_xml(spec, spec.vms[0], observed)
         assert text.count('<panic model="isa"/>') == 1 and ">preserve<" in text

@@ -10,12 +10,12 @@ import yaml
 
 from kvmha.core.consent import Signature
 from kvmha.core.errors import KvmhaError
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import desired_disks as domain_disks
-from kvmha.vms.domain import format as domain
-from kvmha.vms.format_image import Image
-from kvmha.vms.install.desired import install_root
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import desired_disks as domain_disks
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.install.desired import install_root
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/vm_disks").iterdir())
@@ -36,9 +36,9 @@ def case_parts(case: Path):
         for place, disk in recorded.pop("blocks", {}).items()
     }
     images = {name: Image(*image) for name, image in recorded.pop("images", {}).items()}
-    observed = build.Observed(
+    observed = desired.Observed(
         mounted="ocfs2", folder=True, images=images,
-        xml=domain.render(build.build(spec, spec.vms[0])) if images or blocks else None,
+        xml=domain.render(desired.build(spec, spec.vms[0])) if images or blocks else None,
         disks=domain_disks.ObservedDisks(blocks=blocks, **recorded),
     )  # fmt: skip
     return spec, spec.vms[0], observed
@@ -48,7 +48,7 @@ def case_parts(case: Path):
 def test_plan_of_case(case):
     spec, vm, observed = case_parts(case)
     try:
-        lines = build.plan(spec, vm, observed).text()
+        lines = desired.plan(spec, vm, observed).text()
     except KvmhaError as error:
         lines = f"{type(error).__name__}: {error}"
     assert f"{lines}\n" == (case / "plan.txt").read_text()
@@ -58,7 +58,7 @@ def test_plan_of_case(case):
 def test_devices_of_case(case):
     spec, vm, _ = case_parts(case)
     if (case / "devices.xml").exists():
-        root = build.build(spec, vm)
+        root = desired.build(spec, vm)
         xml = "".join(domain.render(disk) for disk in root.iterfind("devices/disk"))
         assert xml == (case / "devices.xml").read_text()
 
@@ -71,7 +71,7 @@ def example_vms():
 
 def test_an_installer_s_domain_ends_with_its_first_restart_and_boots_from_its_medium(vms):
     spec, named = vms
-    root = build.build(spec, named["app1"])
+    root = desired.build(spec, named["app1"])
     paths = {"iso": "/a/install.iso", "answers": "/a/answers.iso"}
     text = domain.render(install_root(root, named["app1"], paths))
     assert "<on_reboot>destroy</on_reboot>" in text
@@ -83,7 +83,7 @@ def test_an_installer_s_domain_ends_with_its_first_restart_and_boots_from_its_me
 def test_a_kernel_gets_its_command_line(vms):
     spec, named = vms
     paths = {"kernel": "/a/install.kernel", "initrd": "/a/install.initrd"}
-    root = install_root(build.build(spec, named["sap1"]), named["sap1"], paths)
+    root = install_root(desired.build(spec, named["sap1"]), named["sap1"], paths)
     assert root.findtext("os/kernel") == "/a/install.kernel"
     assert root.findtext("os/initrd") == "/a/install.initrd"
     assert root.findtext("os/cmdline") == "install=http://192.168.56.1/leap console=ttyS0"
@@ -101,7 +101,7 @@ def test_an_installer_boots_in_the_place_of_what_the_domain_says(example, change
     }
     spec = load(changed(example("three_node"), changes))
     vm, paths = spec.vms[0], {"iso": "/a/install.iso"}
-    root = install_root(build.build(spec, vm), vm, paths)
+    root = install_root(desired.build(spec, vm), vm, paths)
     assert root.findtext("on_reboot") == "destroy"
     assert [child.tag for child in root.find("os")] == ["type"]
     (boot,) = root.iterfind("devices/disk/boot")
@@ -120,8 +120,8 @@ def test_an_installer_sees_no_disk_that_may_hold_data(example, changed):
     }
     spec = load(changed(example("three_node"), changes))
     vm = spec.vms[0]
-    assert "scsi-data" in domain.render(build.build(spec, vm))
-    root = install_root(build.build(spec, vm), vm, {"iso": "/a/install.iso"})
+    assert "scsi-data" in domain.render(desired.build(spec, vm))
+    root = install_root(desired.build(spec, vm), vm, {"iso": "/a/install.iso"})
     assert [target.get("dev") for target in root.iterfind("devices/disk/target")] == [
         "vda",
         "vdb",
@@ -147,7 +147,7 @@ def test_the_digest_of_a_seed_tells_every_text_apart():
 
 def test_media_find_a_letter_however_many_disks_there_are(vms):
     spec, named = vms
-    devices = build.build(spec, named["web1"]).find("devices")
+    devices = desired.build(spec, named["web1"]).find("devices")
     letters = [domain_disks.add_medium(devices, "/x").find("target").get("dev") for _ in range(8)]
     assert len(set(letters)) == 8
     assert letters[:2] == ["sdf", "sde"]

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from lxml import etree
 
-from kvmha.pillar import load
-from kvmha.vms.domain.desired import build
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain.desired import build
 
 
 def test_labels_do_not_change_the_domain(example, changed):

@@ -9,12 +9,10 @@ import yaml
 from lxml import etree
 
 from kvmha.core.errors import InvalidInput
-from kvmha.pillar import load
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import desired_xml as domain_codec
-from kvmha.vms.domain import format as domain
-from kvmha.vms.firmware.desired_xml import in_folder
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import defaults, desired, desired_xml
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.firmware.desired_xml import in_folder
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases/domain_export"
@@ -37,22 +35,22 @@ def spec_with_one_vm(example, changed):
 
 def exported(text):
     """Return the pillar of an XML as YAML or JSON would carry it."""
-    return json.loads(json.dumps(domain_codec.export(domain.parse(text))))
+    return json.loads(json.dumps(desired_xml.export(domain.parse(text))))
 
 
 def planned(spec, text):
-    observed = build.Observed(mounted="ocfs2", folder=True, xml=text)
-    return build.plan(spec, spec.vms[0], observed)
+    observed = desired.Observed(mounted="ocfs2", folder=True, xml=text)
+    return desired.plan(spec, spec.vms[0], observed)
 
 
 def meaning(root):
     """Return what an XML says that lasts, our mark left out."""
-    root = domain_defaults.lasting(root)
+    root = defaults.lasting(root)
     for mark in root.findall(f"metadata/{MARK}"):
         mark.getparent().remove(mark)
     for empty in root.xpath("metadata[not(*)]"):
         root.remove(empty)
-    return domain_defaults.canonical(root)
+    return defaults.canonical(root)
 
 
 def test_this_xml_is_exported_in_these_words(case):
@@ -63,7 +61,7 @@ def test_this_xml_is_exported_in_these_words(case):
 def test_the_words_make_this_xml(case, spec_of):
     text, vm = case
     spec = spec_of(vm)
-    assert meaning(build.build(spec, spec.vms[0])) == meaning(domain.parse(text))
+    assert meaning(desired.build(spec, spec.vms[0])) == meaning(domain.parse(text))
 
 
 def test_the_words_change_nothing_where_they_are_true(case, spec_of):
@@ -73,7 +71,7 @@ def test_the_words_change_nothing_where_they_are_true(case, spec_of):
     text = domain.render(in_folder(domain.parse(text), spec, spec.vms[0]))
     (recorded,) = planned(spec, text).changes
     assert recorded.address.endswith(":metadata.owned") and not recorded.disruption
-    after = build.desired_xml(spec, spec.vms[0], build.Observed("ocfs2", True, text))
+    after = desired.desired_xml(spec, spec.vms[0], desired.Observed("ocfs2", True, text))
     assert meaning(domain.parse(after)) == meaning(domain.parse(text))
     assert planned(spec, after).text() == ""
 
@@ -81,7 +79,7 @@ def test_the_words_change_nothing_where_they_are_true(case, spec_of):
 def test_what_the_words_make_follows_libvirts_schema(case, spec_of):
     _, vm = case
     spec = spec_of(vm)
-    built = domain.parse(domain.render(build.build(spec, spec.vms[0])))
+    built = domain.parse(domain.render(desired.build(spec, spec.vms[0])))
     etree.RelaxNG(etree.parse(SCHEMA)).assertValid(built)
 
 
@@ -90,8 +88,8 @@ def test_every_value_that_is_said_is_enforced(case, spec_of):
     _, vm = case
     spec = spec_of(vm)
     bare = f"<domain type='kvm'><name>{vm['name']}</name></domain>"
-    observed = build.Observed("ocfs2", True, bare)
-    text = build.desired_xml(spec, spec.vms[0], observed)
+    observed = desired.Observed("ocfs2", True, bare)
+    text = desired.desired_xml(spec, spec.vms[0], observed)
     assert text
     assert planned(spec, text).text() == ""
 
@@ -101,8 +99,8 @@ def test_a_password_of_a_screen_is_kept_and_never_shown(spec_of):
     vm = exported(text)
     assert "sesame" not in json.dumps(vm)
     spec = spec_of({**vm, "vcpus": 2})
-    observed = build.Observed("ocfs2", True, text)
-    assert 'passwd="sesame"' in build.desired_xml(spec, spec.vms[0], observed)
+    observed = desired.Observed("ocfs2", True, text)
+    assert 'passwd="sesame"' in desired.desired_xml(spec, spec.vms[0], observed)
     assert "sesame" not in str(domain.values(domain.parse(text)))
 
 
@@ -110,7 +108,9 @@ def test_texts_with_passwords_are_kept_and_never_shown(spec_of):
     text = (CASES / "passwords_in_texts" / "domain.xml").read_text(encoding="utf-8")
     vm = exported(text)
     assert "sesame" not in json.dumps(vm)
-    after = build.desired_xml(spec_of(vm), spec_of(vm).vms[0], build.Observed("ocfs2", True, text))
+    after = desired.desired_xml(
+        spec_of(vm), spec_of(vm).vms[0], desired.Observed("ocfs2", True, text)
+    )
     assert after.count("sesame") == text.count("sesame") == 3
 
 
@@ -118,7 +118,7 @@ def test_what_has_no_word_stays_when_something_else_changes(case, spec_of):
     text, vm = case
     spec = spec_of({**vm, "domain": {**vm["domain"], "title": "new"}})
     text = domain.render(in_folder(domain.parse(text), spec, spec.vms[0]))
-    after = build.desired_xml(spec, spec.vms[0], build.Observed("ocfs2", True, text))
+    after = desired.desired_xml(spec, spec.vms[0], desired.Observed("ocfs2", True, text))
     old, new = (meaning(domain.parse(xml)) for xml in (text, after))
     assert [xml for xml in old[3] if xml[0] != "title"] == [
         xml for xml in new[3] if xml[0] != "title"
@@ -139,4 +139,4 @@ def test_what_has_no_word_stays_when_something_else_changes(case, spec_of):
 )
 def test_what_cannot_be_one_of_vms_is_refused_with_the_reason(xml, problem):
     with pytest.raises(InvalidInput, match=problem):
-        domain_codec.export(domain.parse(f"<domain type='kvm'>{xml}</domain>"))
+        desired_xml.export(domain.parse(f"<domain type='kvm'>{xml}</domain>"))

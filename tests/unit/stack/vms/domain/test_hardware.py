@@ -6,14 +6,12 @@ import pytest
 import yaml
 
 from kvmha.core.errors import InvalidInput, Refused
-from kvmha.pillar import load
-from kvmha.vm_backup.restore import domain as restore_domain
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import generation
-from kvmha.vms.domain import live as domain_live
-from kvmha.vms.domain.hardware import Offer, offer
-from kvmha.vms.format_image import Image
+from kvmha.stack.pillar import load
+from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vms.domain import desired, generation, live
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.hardware import Offer, offer
+from kvmha.stack.vms.format_image import Image
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases"
@@ -37,7 +35,7 @@ def stored_xml(changed):
 
     def stored(changes, text=None, offers=BOTH):
         spec = load(changed(PILLAR, changes))
-        return build.desired_xml(spec, spec.vms[0], build.Observed(xml=text), offers) or text
+        return desired.desired_xml(spec, spec.vms[0], desired.Observed(xml=text), offers) or text
 
     return stored
 
@@ -47,8 +45,8 @@ def plan_text(changed):
     def planned(changes, text):
         spec = load(changed(PILLAR, changes))
         images = {disk.file: Image(disk.format or "raw", disk.size) for disk in spec.vms[0].disks}
-        observed = build.Observed("ocfs2", True, text, images=images)
-        return build.plan(spec, spec.vms[0], observed).text()
+        observed = desired.Observed("ocfs2", True, text, images=images)
+        return desired.plan(spec, spec.vms[0], observed).text()
 
     return planned
 
@@ -121,7 +119,7 @@ def test_a_vm_of_an_earlier_release_stays_as_it_is(stored, planned, commit):
     text = released(commit)
     after = stored({"vm_defaults": {"os": "linux", "cpu": "Nehalem"}}, text)
     assert domain.values(domain.parse(after)) == domain.values(domain.parse(text))
-    assert not domain_live.live("db1", domain.parse(text), domain.parse(after)).outstanding
+    assert not live.live("db1", domain.parse(text), domain.parse(after)).outstanding
     assert planned({}, after) == ""
     assert commit == "6571236" or after == text  # that release recorded fewer values as its own
 
@@ -213,8 +211,8 @@ def test_an_edit_of_the_generation_id_is_deployed_once(stored, planned, rollback
 
 def test_a_vm_that_is_rebuilt_from_a_backup_keeps_its_new_generation_id(stored):
     generation.renew(saved := domain.parse(stored(keys := {"vms[0].domain.genid": FIRST_ID})))
-    text = restore_domain.with_new_generation(
-        domain.render(restore_domain.hardware(saved, "web1", [])[0])
+    text = desired_domain.with_new_generation(
+        domain.render(desired_domain.hardware(saved, "web1", [])[0])
     )
     assert genid(stored(keys, text)) == genid(text) not in (FIRST_ID, saved.findtext("genid"))
 
@@ -222,12 +220,12 @@ def test_a_vm_that_is_rebuilt_from_a_backup_keeps_its_new_generation_id(stored):
 def test_an_older_windows_gets_socket_and_generation_id_only_on_request(changed):
     pillar = yaml.safe_load((CASES / "domain/new_windows_vm/spec.yaml").read_text())
     del pillar["vms"][0]["cdrom"]  # which that release did not have
-    observed = build.Observed(xml=released("1e032b12-windows"))
+    observed = desired.Observed(xml=released("1e032b12-windows"))
     spec = load(pillar)
-    assert build.desired_xml(spec, spec.vms[0], observed) is None
+    assert desired.desired_xml(spec, spec.vms[0], observed) is None
     both = {"genid": FIRST_ID, "cpu": {"topology": {"sockets": 1, "cores": 4, "threads": 1}}}
     spec = load(changed(pillar, {"vms[0].vcpus": 4, "vms[0].domain": both}))
-    text = build.desired_xml(spec, spec.vms[0], observed)
+    text = desired.desired_xml(spec, spec.vms[0], observed)
     assert (genid(text), topology(text)) == (FIRST_ID, [1, 4, 1])
 
 

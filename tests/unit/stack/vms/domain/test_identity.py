@@ -7,10 +7,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from kvmha.core.errors import Refused
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import live as domain_live
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import live as domain_live
 
 BUSES = ("virtio", "virtio", "virtio", "virtio", "scsi", "sata")
 DISKS = [{"file": f"d{n}.raw", "size": "1GiB", "bus": bus} for n, bus in enumerate(BUSES)]
@@ -30,9 +30,9 @@ def deploy_function(example, changed):
         vm = {"name": "db1", "memory": "1GiB", **keys}
         spec = load(changed(example("three_node"), {"vms": [vm], "validate": None}))
         if older:
-            return domain.render(build.build(spec, spec.vms[0]))
-        text = build.desired_xml(spec, spec.vms[0], build.Observed(xml=text)) or text
-        assert build.desired_xml(spec, spec.vms[0], build.Observed(xml=text)) is None
+            return domain.render(desired.build(spec, spec.vms[0]))
+        text = desired.desired_xml(spec, spec.vms[0], desired.Observed(xml=text)) or text
+        assert desired.desired_xml(spec, spec.vms[0], desired.Observed(xml=text)) is None
         return text
 
     return deployed

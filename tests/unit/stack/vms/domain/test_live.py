@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import system_vlans as vlans
-from kvmha.vms.domain.live import live, record
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import system_vlans as vlans
+from kvmha.stack.vms.domain.live import live, record
 from tests.unit.stack.vms.domain.test_identity import DISKS, deploy_function
 
 __all__ = ["deploy_function"]
@@ -56,7 +56,7 @@ def spec_with_a_card(example, changed, tmp_path, monkeypatch):
 
 def test_a_card_has_its_tag_and_its_switch(tagged):
     spec = tagged({"bridge": "ovs0", "openvswitch": True})
-    card = build.build(spec, spec.vms[0]).find("devices/interface")
+    card = domain_desired.build(spec, spec.vms[0]).find("devices/interface")
     assert card.xpath("virtualport/@type | vlan/tag/@id") == ["openvswitch", "42"]
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 from hypothesis import given, settings
 
-from kvmha.pillar import load
-from kvmha.vms.domain import defaults as domain_defaults
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import merge as domain_merge
-from kvmha.vms.firmware.desired_xml import in_folder
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import defaults
+from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.firmware.desired_xml import in_folder
 from tests.support.domain_leaves import CASES, exported, with_one_value_less, with_vm
 
 NAMES = tuple(sorted(folder.name for folder in CASES.iterdir()))
@@ -58,13 +58,13 @@ def spec_with_devices(example, changed):
 
 def applied(spec, text):
     """Return the plan for an XML, and the XML after it."""
-    observed = build.Observed("ocfs2", True, text)
+    observed = domain_desired.Observed("ocfs2", True, text)
     changes = [
         change
-        for change in build.plan(spec, spec.vms[0], observed).changes
+        for change in domain_desired.plan(spec, spec.vms[0], observed).changes
         if ":file[" not in change.address
     ]
-    return changes, build.desired_xml(spec, spec.vms[0], observed) or text
+    return changes, domain_desired.desired_xml(spec, spec.vms[0], observed) or text
 
 
 @pytest.mark.parametrize("name", LEFT)
@@ -121,12 +121,12 @@ def meaning(root):
 
     A device that took the place of another stands at the end: the sequence is left out.
     """
-    root = domain_defaults.lasting(root)
+    root = defaults.lasting(root)
     for extra in root.xpath("metadata | uuid | devices[not(*)]"):
         root.remove(extra)
     parts = [*root.xpath("*[not(self::devices)]"), *root.xpath("devices/*")]
-    explicit = (part for part in parts if not domain_defaults.is_default(part))
-    return sorted(str(domain_defaults.canonical(part)) for part in explicit)
+    explicit = (part for part in parts if not defaults.is_default(part))
+    return sorted(str(defaults.canonical(part)) for part in explicit)
 
 
 @settings(max_examples=150, deadline=None)
@@ -134,8 +134,8 @@ def meaning(root):
 def test_any_value_of_an_export_leaves_with_the_pillar(case, lab):
     name, whole, less, place = case
     first, then = with_vm(lab, whole), with_vm(lab, less)
-    before = build.build(first, first.vms[0])
-    desired = build.build(then, then.vms[0])
+    before = domain_desired.build(first, first.vms[0])
+    desired = domain_desired.build(then, then.vms[0])
     after = domain_merge.merge(before, desired)
     assert meaning(after) == meaning(desired), (name, place)
     text = domain.render(in_folder(after, then, then.vms[0]))

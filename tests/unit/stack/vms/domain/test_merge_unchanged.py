@@ -7,8 +7,8 @@ import copy
 import pytest
 from lxml import etree
 
-from kvmha.vms.domain import format as domain
-from kvmha.vms.domain import merge
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import merge
 from tests.unit.stack.vms.domain.test_identity import CARDS, DISKS, deploy_function
 
 __all__ = ["deploy_function"]

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as build
-from kvmha.vms.domain import format as domain
-from kvmha.vms.install.desired import install_root
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.install.desired import install_root
 from tests.conftest import ROOT
 
 SEED = {"seed": {"network_config": "version: 2"}}
@@ -26,7 +26,7 @@ def spec_function(example, changed):
 
 
 def written(spec, text=None):
-    return build.desired_xml(spec, spec.vms[0], build.Observed(xml=text)) or text
+    return desired.desired_xml(spec, spec.vms[0], desired.Observed(xml=text)) or text
 
 
 def drives(text):

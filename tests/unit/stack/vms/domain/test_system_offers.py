@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.pillar import load
-from kvmha.vms.domain import system_offers as offers
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import system_offers as offers
 
 
 def test_a_record_is_current_until_qemu_is_updated(example, changed, tmp_path, monkeypatch):

@@ -5,18 +5,18 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core import files
-from kvmha.host import system as host
-from kvmha.pacemaker.cib import merge
-from kvmha.pacemaker.cib.document import EMPTY
-from kvmha.pillar import load
-from kvmha.resources import desired, vms
-from kvmha.spec.cluster import xml_path
-from kvmha.vms.domain import tpm_migration
-from kvmha.vms.domain.desired import complete
-from kvmha.vms.domain.format import render
-from kvmha.vms.domain.hardware import Offer, Swtpm
-from kvmha.vms.libvirt.migration_blockers import shared_tpm
-from kvmha.vms.libvirt.system_migration_default import on_this_host
+from kvmha.model.cluster import xml_path
+from kvmha.stack.host import host
+from kvmha.stack.pacemaker.cib import merge
+from kvmha.stack.pacemaker.cib.document import EMPTY
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired, vms
+from kvmha.stack.vms.domain import tpm_migration
+from kvmha.stack.vms.domain.desired import complete
+from kvmha.stack.vms.domain.format import render
+from kvmha.stack.vms.domain.hardware import Offer, Swtpm
+from kvmha.stack.vms.libvirt.migration_blockers import shared_tpm
+from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
 ABLE = Swtpm(98, shared_tpm(libvirt=(10, 0), swtpm=(0, 9)))
 OLD = Swtpm(98, shared_tpm(libvirt=(11, 3), swtpm=(0, 7, 1)))

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
-from kvmha.pillar import load
-from kvmha.vms.adopt import desired as adopt
-from kvmha.vms.adopt import obstacles
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import format as documents
-from kvmha.vms.firmware import desired, desired_xml
+from kvmha.operations.vm.adoption import desired as adoption_desired
+from kvmha.operations.vm.adoption import obstacles
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.firmware import desired, desired_xml
 from tests.conftest import ROOT
 
 FOLDER = "/srv/vmstore/web1"
@@ -34,7 +34,7 @@ def written(spec, old=None):
 
 
 def state_of(spec):
-    return desired.wanted(spec, spec.vms[0], documents.parse(written(spec)))
+    return desired.wanted(spec, spec.vms[0], domain_format.parse(written(spec)))
 
 
 @pytest.mark.parametrize(
@@ -55,7 +55,7 @@ def state_of(spec):
 def test_libvirts_own_store_lies_in_the_folder(spec_with, system, store):
     spec = spec_with({"os": system})
     text = written(spec)
-    assert desired_xml.store_path(documents.parse(text)) == store
+    assert desired_xml.store_path(domain_format.parse(text)) == store
     assert written(spec, text) is None
 
 
@@ -66,7 +66,7 @@ def test_a_store_that_only_the_xml_names_stays_where_it_is(spec_with):
 
 
 def test_a_vm_that_loses_uefi_names_no_store(spec_with):
-    root = documents.parse(written(spec_with(None), written(spec_with(EFI))))
+    root = domain_format.parse(written(spec_with(None), written(spec_with(EFI))))
     assert not root.xpath("os/nvram | os/loader")
 
 
@@ -118,11 +118,11 @@ def test_a_local_place_of_the_pillars_choice_is_named(spec_with):
 
 
 def test_an_adoption_moves_libvirts_own_state_and_needs_the_packages_everywhere(example):
-    root = documents.parse(
+    root = domain_format.parse(
         (ROOT / "tests/cases/domain_export/rhel9_uefi_secure_boot/domain.xml").read_text()
     )
     lacks = {"ha-host1": {}, "ha-host2": {"tpm": ["swtpm", "swtpm-tools"]}}
-    reach = {node: adopt.Reach({}, missing) for node, missing in lacks.items()}
+    reach = {node: adoption_desired.Reach({}, missing) for node, missing in lacks.items()}
     problems = obstacles.of_parts(load(example("lab")), root, reach)
     assert [line for line in problems if line.startswith(("nvram", "swtpm", "UEFI"))] == [
         "swtpm is missing on ha-host2 (hint: salt ha-host2 pkg.install pkgs='[swtpm, swtpm-tools]')"

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.vms.install.desired import chosen_entry, command_line
-from kvmha.vms.install.format_grub import first_linux
-from kvmha.vms.schema import Vm
-from kvmha.vms.schema_disks import Install
+from kvmha.model.vms import Vm
+from kvmha.model.vms.disks import Install
+from kvmha.stack.vms.install.desired import chosen_entry, command_line
+from kvmha.stack.vms.install.format_grub import first_linux
 
 SLES_15 = """
 menuentry "Boot from Hard Disk" { exit }

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Result, Runner
-from kvmha.pillar import load
-from kvmha.vms.libvirt import system_daemons as daemons
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.libvirt import daemons
 
 RUNS, AT_BOOT = ("loaded", "active", "enabled"), ("loaded", "inactive", "enabled")
 OFF, MASKED = ("loaded", "inactive", "disabled"), ("masked", "inactive", "masked")

@@ -11,13 +11,12 @@ import pytest
 
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
-from kvmha.pillar import load
-from kvmha.vms.libvirt import desired as libvirt_host
-from kvmha.vms.libvirt import desired_restarts, desired_shutdown
-from kvmha.vms.libvirt import desired_tcp as libvirt_tcp
-from kvmha.vms.libvirt.format_virsh import domstats
-from kvmha.vms.libvirt.system import Host, apply_host, observe_host
-from kvmha.vms.libvirt.system_client import domains_of
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.libvirt import desired, desired_restarts, desired_shutdown
+from kvmha.stack.vms.libvirt import desired_tcp as libvirt_tcp
+from kvmha.stack.vms.libvirt.client import domains_of
+from kvmha.stack.vms.libvirt.configuration import Host, apply_host, observe_host
+from kvmha.stack.vms.libvirt.format_virsh import domstats
 
 
 def drop_ins(service):
@@ -25,7 +24,7 @@ def drop_ins(service):
 
 
 # A node that has its drop-ins already.
-Observed = partial(libvirt_host.Observed, drop_ins=drop_ins("libvirtd"))
+Observed = partial(desired.Observed, drop_ins=drop_ins("libvirtd"))
 
 
 @pytest.fixture(name="spec")
@@ -36,35 +35,35 @@ def lab_spec(example, changed):
 
 
 def test_a_bare_node_gets_every_setting(spec):
-    plan = libvirt_host.plan(spec, "libvirtd", Observed())
+    plan = desired.plan(spec, "libvirtd", Observed())
     assert [change.address for change in plan.changes] == ["qemu.conf:user", "qemu.conf:group"]
     assert plan.disruption is Disruption.RELOAD
 
 
 def test_what_was_written_leaves_nothing_to_change(spec):
-    text = libvirt_host.desired_qemu_conf(spec, Observed())
+    text = desired.desired_qemu_conf(spec, Observed())
     observed = Observed(qemu_conf=text, drop_ins=drop_ins("virtqemud"))
-    assert libvirt_host.plan(spec, "virtqemud", observed).text() == ""
-    assert libvirt_host.desired_qemu_conf(spec, observed) is None
+    assert desired.plan(spec, "virtqemud", observed).text() == ""
+    assert desired.desired_qemu_conf(spec, observed) is None
 
 
 def test_modular_libvirt_stops_after_the_cluster(spec):
-    text = libvirt_host.desired_qemu_conf(spec, Observed())
-    plan = libvirt_host.plan(spec, "virtqemud", Observed(qemu_conf=text))
+    text = desired.desired_qemu_conf(spec, Observed())
+    plan = desired.plan(spec, "virtqemud", Observed(qemu_conf=text))
     assert "After=virtqemud.service" in plan.text()
-    assert libvirt_host.plan(spec, "libvirtd", Observed(qemu_conf=text)).text() == ""
+    assert desired.plan(spec, "libvirtd", Observed(qemu_conf=text)).text() == ""
 
 
 def test_a_restart_that_a_killed_run_owes_is_planned(spec):
-    text = libvirt_host.desired_qemu_conf(spec, Observed())
-    plan = libvirt_host.plan(spec, "libvirtd", Observed(qemu_conf=text, active=True, stale=True))
+    text = desired.desired_qemu_conf(spec, Observed())
+    plan = desired.plan(spec, "libvirtd", Observed(qemu_conf=text, active=True, stale=True))
     assert plan.text().startswith("! service:libvirtd: restart to load the current qemu.conf")
 
 
 def test_autostart_of_our_vms_ends_and_that_of_others_is_only_told(spec):
-    text = libvirt_host.desired_qemu_conf(spec, Observed())
+    text = desired.desired_qemu_conf(spec, Observed())
     observed = Observed(qemu_conf=text, autostart=("printer", "web1"))
-    assert libvirt_host.plan(spec, "libvirtd", observed).text().splitlines() == [
+    assert desired.plan(spec, "libvirtd", observed).text().splitlines() == [
         "~ domain:web1:autostart: yes -> no",
         "# printer has libvirt autostart enabled but is not in the pillar: left unchanged",
     ]
@@ -110,7 +109,7 @@ def test_a_daemon_is_stale_when_its_file_is_newer(
     conf = tmp_path / "qemu.conf"
     conf.write_text("")
     os.utime(conf, (time.time() - written_ago,) * 2)
-    monkeypatch.setattr(libvirt_host, "QEMU_CONF", str(conf))
+    monkeypatch.setattr(desired, "QEMU_CONF", str(conf))
     observed = observe_host(Systemctl(*answer), "libvirtd")
     assert (observed.active, observed.stale) == expected
 
@@ -121,13 +120,13 @@ MOVING = {"vms[0].migrate": True}
 
 
 def planned(spec, observed, service="libvirtd"):
-    return libvirt_host.plan(spec, service, observed, "ha-host2")
+    return desired.plan(spec, service, observed, "ha-host2")
 
 
 def test_memory_of_guests_keeps_to_a_link_and_its_ports(example, changed):
     changes = {"libvirt.migration": {"link": 0, "port_min": 50000, "port_max": 50009}}
     spec = load(changed(example("lab"), MOVING | changes))
-    assert libvirt_host.desired_qemu_conf(spec, Observed(), "ha-host2").splitlines() == [
+    assert desired.desired_qemu_conf(spec, Observed(), "ha-host2").splitlines() == [
         'migration_address = "192.168.56.102"',
         'migration_host = "192.168.56.102"',
         "migration_port_min = 50000",
@@ -137,8 +136,8 @@ def test_memory_of_guests_keeps_to_a_link_and_its_ports(example, changed):
 
 def test_leases_are_on_the_shared_filesystem_and_taken_back_on_request(example, changed):
     spec = load(changed(example("lab"), {"libvirt": {"locking": "virtlockd"}}))
-    text = libvirt_host.desired_qemu_conf(spec, Observed(), "ha-host2")
-    leases = libvirt_host.desired_lockd_conf(spec, Observed())
+    text = desired.desired_qemu_conf(spec, Observed(), "ha-host2")
+    leases = desired.desired_lockd_conf(spec, Observed())
     assert text == 'lock_manager = "lockd"\n'
     assert 'file_lockspace_dir = "/srv/vmstore/.virtlockd"' in leases
     observed = Observed(qemu_conf=text, lockd_conf=leases)
@@ -154,8 +153,8 @@ def test_qemu_can_enter_the_mount_point_of_the_lockspace(example, changed, tmp_p
     mount = tmp_path / "data/vmstore"
     changes = {"libvirt": {"locking": "virtlockd"}, "storage.filesystems[0].mount": str(mount)}
     spec, observed = load(changed(example("lab"), changes)), Observed(virtlockd=True)
-    monkeypatch.setattr(libvirt_host, "QEMU_CONF", str(tmp_path / "qemu.conf"))
-    monkeypatch.setattr(libvirt_host, "LOCKD_CONF", str(tmp_path / "qemu-lockd.conf"))
+    monkeypatch.setattr(desired, "QEMU_CONF", str(tmp_path / "qemu.conf"))
+    monkeypatch.setattr(desired, "LOCKD_CONF", str(tmp_path / "qemu-lockd.conf"))
     apply_host(None, spec, Host("libvirtd", "ha-host1"), observed, planned(spec, observed))
     assert {path.stat().st_mode & 0o777 for path in (mount, mount.parent)} == {0o755}
 
@@ -164,13 +163,13 @@ def test_running_guests_outlast_the_cluster_and_needless_limits_go(spec, tmp_pat
     order, limit, calls = tmp_path / "target.d/order.conf", tmp_path / "limit.conf", []
     limit.write_text("old")
     monkeypatch.setattr(desired_shutdown, "ORDER", str(order))
-    monkeypatch.setattr(libvirt_host, "DROP_INS", (str(order), str(limit)))
+    monkeypatch.setattr(desired, "DROP_INS", (str(order), str(limit)))
 
     class StandInSystemctl:
         def run(self, argv, **_options):
             calls.append(" ".join(argv[1:]))
 
-    text = libvirt_host.desired_qemu_conf(spec, Observed())
+    text = desired.desired_qemu_conf(spec, Observed())
     observed = Observed(qemu_conf=text, running=("web1",), drop_ins={str(limit): "old"})
     host = Host("libvirtd", "ha-host2")
     apply_host(StandInSystemctl(), spec, host, observed, planned(spec, observed))

@@ -16,13 +16,12 @@ import yaml
 from kvmha.compat.layout import of_node
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused
 from kvmha.core.plan import Disruption
-from kvmha.host import platforms
-from kvmha.host.desired_packages import packages_for
-from kvmha.pillar import load
-from kvmha.vms.domain import desired as domain
-from kvmha.vms.domain import live as domain_live
-from kvmha.vms.libvirt import desired_objects as build
-from kvmha.vms.libvirt import format_objects as libvirt_xml
+from kvmha.stack.host import platforms
+from kvmha.stack.host.desired_packages import packages_for
+from kvmha.stack.pillar import load
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import live as domain_live
+from kvmha.stack.vms.libvirt import desired_objects, format_objects
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/libvirt_objects").iterdir())
@@ -49,7 +48,7 @@ class Case:
         """Return the plan, and the XML that libvirt is told; None where it is told none."""
         if self.kind == "volume":
             return self._volume()
-        observed = build.Observed(
+        observed = desired_objects.Observed(
             answers=self.said.get("answers", True),
             defined=self.defined,
             live=self.live,
@@ -58,20 +57,22 @@ class Case:
             users=self.users,
         )
         if self.absent:
-            return build.plan_absent(self.kind, self.name, observed), None
-        desired = getattr(build, self.kind)(self.spec, self.name)
-        todo = build.plan(desired, observed)
-        return todo, build.desired_xml(desired, observed) if todo else None
+            return desired_objects.plan_absent(self.kind, self.name, observed), None
+        desired = getattr(desired_objects, self.kind)(self.spec, self.name)
+        todo = desired_objects.plan(desired, observed)
+        return todo, desired_objects.desired_xml(desired, observed) if todo else None
 
     def _volume(self):
-        pool, volume = build.volume(self.spec, self.name)
+        pool, volume = desired_objects.volume(self.spec, self.name)
         path = pool.path_of(volume) if self.defined else ""
         where = self.said.get("pool", "absent")
-        observed = build.Volume(where, self.defined, path, self.users, lambda: "5ea1c0de4f7a")
+        observed = desired_objects.Volume(
+            where, self.defined, path, self.users, lambda: "5ea1c0de4f7a"
+        )
         if self.absent:
-            return build.plan_volume_absent(self.spec, pool, volume, observed), None
-        todo = build.plan_volume(pool, volume, observed)
-        return todo, build.volume_xml(pool, volume) if todo else None
+            return desired_objects.plan_volume_absent(self.spec, pool, volume, observed), None
+        todo = desired_objects.plan_volume(pool, volume, observed)
+        return todo, desired_objects.volume_xml(pool, volume) if todo else None
 
 
 @pytest.fixture(name="case", params=CASES, ids=lambda folder: folder.name)
@@ -110,24 +111,24 @@ def test_a_restart_costs_only_where_somebody_is_plugged_in(example, changed):
 def test_what_the_pillar_does_not_want_is_an_error_with_what_it_wants(example):
     spec = load(example("networks_pools"))
     with pytest.raises(InvalidInput, match=r"no network 'default'.*known: lan, san, between"):
-        build.network(spec, "default")
+        desired_objects.network(spec, "default")
     with pytest.raises(InvalidInput, match=r"no pool 'former'.*images, local, archive"):
-        build.pool(spec, "former")
+        desired_objects.pool(spec, "former")
     with pytest.raises(InvalidInput, match=r"no volume 'x'.*scratch.qcow2, old.raw"):
-        build.volume(spec, "images/x")
+        desired_objects.volume(spec, "images/x")
 
 
 def test_a_volume_of_an_inactive_pool_is_not_taken_for_gone(example):
     spec = load(example("networks_pools"))
-    desired = build.volume(spec, "images/old.raw")
+    desired = desired_objects.volume(spec, "images/old.raw")
     with pytest.raises(Refused, match=r"pool images is inactive.*virsh pool-start images"):
-        build.plan_volume_absent(spec, *desired, build.Volume("inactive"))
+        desired_objects.plan_volume_absent(spec, *desired, desired_objects.Volume("inactive"))
 
 
 @pytest.mark.parametrize("text", ["", "<network>", "<domain><name>x</name></domain>"])
 def test_what_is_no_such_xml_is_an_error(text):
     with pytest.raises(KvmhaError, match=r"not valid XML|found <domain>"):
-        libvirt_xml.read(text)
+        format_objects.read(text)
 
 
 def test_a_pool_stands_before_its_volumes_and_what_leaves_comes_last(example):

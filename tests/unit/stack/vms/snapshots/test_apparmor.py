@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from kvmha.core.runner import Runner
-from kvmha.vms.snapshots import system_apparmor as apparmor
+from kvmha.stack.vms.snapshots import apparmor
 
 DISKS = """\
   "/srv/vmstore/web1/disk0.raw.kvmha-2.qcow2" rwk,

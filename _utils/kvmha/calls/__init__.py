@@ -1,1 +1,0 @@
-"""The functions that the master calls on a node."""

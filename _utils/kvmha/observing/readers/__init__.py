@@ -1,0 +1,1 @@
+"""The readers of a node's facts. They run in its minion."""

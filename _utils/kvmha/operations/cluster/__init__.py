@@ -1,0 +1,1 @@
+"""Operations on the whole cluster and its storage."""

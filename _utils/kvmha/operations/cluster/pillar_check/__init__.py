@@ -1,0 +1,1 @@
+"""``kvmha check``: the errors of a pillar, and the failures that it survives."""

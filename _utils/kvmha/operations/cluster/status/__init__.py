@@ -1,0 +1,1 @@
+"""The status of a cluster, its drift, and the explanation of a placement."""

@@ -1,0 +1,1 @@
+"""Operations on hosts, one at a time."""
