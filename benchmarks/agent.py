@@ -18,7 +18,7 @@ from benchmarks.figures import Target, table
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.cluster import ClusterSpec, monitor_path, xml_path
 from kvmha.model.vms import Vm
 from kvmha.stack.pillar import load
 from kvmha.stack.resources.agents.system_install import FOLDER
@@ -94,7 +94,7 @@ def _node() -> Iterator[tuple[Runner, ClusterSpec]]:
             files.write(xml.with_name("disk0.raw"), boot_sector().ljust(MIB, b"\0"))
             if vm.monitor:
                 check = desired_monitor.script(spec, vm)
-                files.write(desired_monitor.path(spec, vm), check, mode=0o755)
+                files.write(monitor_path(spec, vm), check, mode=0o755)
         with cluster_of_one.started(first=libvirt(1, start=_AS_ROOT)) as pid:
             yield cluster_of_one.Inside(pid), spec
 

@@ -1,4 +1,4 @@
-"""A running cluster is changed by ``system_transition.transition`` alone."""
+"""A running cluster is changed by ``transition.transition`` alone."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from tests.checkout.test_layers import SALT_FOLDERS
 from tests.conftest import ROOT
 
-FUNCTIONS = ("send", "unpin", "clear_failures")  # of system_cib
+FUNCTIONS = ("send", "unpin", "clear_failures")  # of live_cib
 TOOL = "cibadmin|crm_(?:resource|attribute|standby|node|failcount|shadow)|attrd_updater|crm|pcs"
 READING = {"--query", "--wait", "--list", "--show-metadata"}  # any other use counts as writing
 ADVICE = re.compile(r"\(hint: .*")
@@ -31,7 +31,7 @@ EXCEPTIONS = {
     "stack/resources/agents/system_switch.py": "detached, so that its holds end if the minion dies",
     "stack/resources/agents/system_install.py:apply": "repeats the probes that found no agent",
     "unattended/poweroff_request.py": "transient attributes; a battery cannot wait for anything",
-    "operations/cluster/config_backup/restore.py:_clean_up": "clears the failures of orphans in an erased CIB",
+    "operations/cluster/config_backup/restore.py:_clean_up": "clears orphans of an erased CIB",
     "operations/cluster/cluster_wide/on_node.py:_add_slots": "runs DLM's agent without Pacemaker",
     "operations/host/removal/on_node.py:forget": "only crm_node clears the daemons' caches",
     "operations/drills/faults/migration.py": "a drill begins a migration, and cleans up after it",
@@ -46,12 +46,12 @@ def writes(node: ast.AST) -> Iterator[str]:
     match node:
         case ast.Expr(ast.Constant()) | ast.keyword("hint") | ast.Assign([ast.Name("hint")]):
             return
-        case ast.Attribute(ast.Name("system_cib"), name) if name in FUNCTIONS:
+        case ast.Attribute(ast.Name("live_cib"), name) if name in FUNCTIONS:
             yield name
-        case ast.ImportFrom(str(module), names) if module.endswith("system_cib"):
+        case ast.ImportFrom(str(module), names) if module.endswith("live_cib"):
             yield from (item.name for item in names if item.name in FUNCTIONS)
-        case ast.alias(name, str()) if name.endswith("system_cib"):
-            yield "system_cib under another name"
+        case ast.alias(name, str()) if name.endswith("live_cib"):
+            yield "live_cib under another name"
         case ast.List(items) | ast.Tuple(items):
             words = {str(item.value) for item in items if isinstance(item, ast.Constant)}
             if not words & READING:
@@ -72,7 +72,7 @@ def test_nothing_else_writes_and_each_exception_is_needed():
     found = {}
     for path in (path for top in ("_utils", *SALT_FOLDERS) for path in (ROOT / top).rglob("*.py")):
         name, text = str(path.relative_to(ROOT)).removeprefix("_utils/kvmha/"), path.read_text()
-        for node in ast.parse(text).body if re.search(f"{TOOL}|system_cib", text) else ():
+        for node in ast.parse(text).body if re.search(f"{TOOL}|live_cib", text) else ():
             place = name if name in EXCEPTIONS else f"{name}:{getattr(node, 'name', node.lineno)}"
             if calls := list(writes(node)):
                 found[place] = calls
@@ -83,7 +83,7 @@ def test_nothing_else_writes_and_each_exception_is_needed():
 @pytest.mark.parametrize(
     "source",
     [
-        "system_cib.send(runner, old, new)",
+        "live_cib.send(runner, old, new)",
         "from kvmha.stack.pacemaker.live_cib import unpin",
         "from kvmha.stack.pacemaker import live_cib as other",
         "runner.run(['crm_resource', *options])",

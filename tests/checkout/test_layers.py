@@ -1,6 +1,6 @@
-"""Who may import what, by the names of files: docs/adr/0030-one-subject-one-folder.md.
+"""The rules of docs/adr/0030-one-subject-one-folder.md that import-linter cannot express.
 
-Each test looks at all files and lists what it finds.
+The layers are in pyproject.toml. Each test looks at all files and lists what it finds.
 """
 
 from __future__ import annotations
@@ -24,21 +24,33 @@ OUTSIDE = {
     *("salt", "libvirt", "time", "threading", "multiprocessing", "asyncio", "urllib", "http"),
     *("requests", "select", "signal", "pty"),
 }
-# Files of core that system files use to reach outside, and what others may import, and why.
+# In these folders, only ``system*.py`` may do that. In all others, the names of ROLES may not.
+DECIDING = """
+    core model model/* stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
+    stack/resources stack/resources/agents stack/resources/rules
+    observing/facts observing/problems observing/views observing/views/page
+    operations/deployment operations/drills operations/drills/report
+""".split()  # noqa: SIM905
+ROLES = {"desired", "format", "validate"}
+# Further decisions. All that a decision imports is one too.
+DECISIONS = """
+    compat/arguments compat/layout compat/offers unattended/watcher/movements
+    stack/corosync/export stack/corosync/misplaced stack/host_health/verdict
+    stack/notifications/state stack/storage/multipath/renames
+    stack/resources/transition/outcome stack/resources/transition/steering
+    operations/cli/arguments operations/cluster/filesystem_removal/uses
+    operations/cluster/config_backup/objects operations/cluster/config_backup/older_cib
+    operations/cluster/first_pillar/questions operations/cluster/pillar_check/assessment
+    operations/cluster/watch/frame operations/cluster/watch/watch operations/vm/adoption/verdict
+    operations/vm/migration/joining operations/vm/rename/substitution
+""".split()  # noqa: SIM905
+# The files of core with which others reach outside, and what decisions may import, and why.
 CORE_SYSTEM = {"files", "runner", "in_parallel", "signals", "fingerprint"}
 EXCEPTIONS = {
-    "core/wait.py": {"time"},  # the only place that sleeps
-    "core/cost.py": {"time"},  # measures
-    "operations/deployment/failover.py": {"time"},  # measures: its clock can be replaced
-    "jobs/progress.py": {"threading", "time"},  # reminds of a silent wait
-    "loader.py": {"pathlib"},  # tells Salt where the installed modules are
-    "jobs/salt_adapter/loading.py": {"pathlib"},  # reads the version of the installed library
-    "jobs/salt_adapter/log.py": {"salt"},
-    "jobs/salt_adapter/modules.py": {"salt"},
-    "jobs/salt_adapter/progress_events.py": {"salt", "threading", "time"},
-    "jobs/salt_adapter/screen.py": {"salt"},
-    "jobs/salt_adapter/signatures.py": {"salt"},
-    "jobs/salt_adapter/signed_client.py": {"salt"},
+    "core/wait": {"time"},  # the only place that sleeps
+    "core/cost": {"time"},  # measures
+    "operations/deployment/failover": {"time"},  # measures: its clock can be replaced
+    "jobs/progress": {"threading", "time"},  # reminds of a silent wait
 }
 
 
@@ -76,27 +88,39 @@ def short(path: Path) -> str:
     return str(path.relative_to(ROOT))
 
 
-def role(path: Path) -> str:
-    """Return what the name of a library's file says of it; ``logic`` where it says nothing.
+def name_of(path: Path) -> str:
+    return str(path.relative_to(LIBRARY).with_suffix(""))
 
-    ``reading``: how any key is read; ``schema``: a subject's keys; ``spec``: the whole document;
-    ``validate``, ``desired``, ``format``: see the ADR; ``system``: runs programs, opens files.
-    """
-    subject = path.relative_to(LIBRARY).parts[0]
-    first = path.stem.partition("_")[0]
-    if subject == "core":
-        return "system" if path.stem in CORE_SYSTEM else "core"
-    if subject in {"schema", "spec"}:
-        return {"schema": "reading", "spec": "spec"}[subject]
-    return first if first in {"schema", "validate", "desired", "format", "system"} else "logic"
+
+def is_system(path: Path) -> bool:
+    is_of_core = path.parent == LIBRARY / "core" and path.stem in CORE_SYSTEM
+    return is_of_core or path.stem.startswith("system_")
+
+
+@functools.cache
+def decisions() -> frozenset[Path]:
+    """Return the files that must do no I/O."""
+    deciding = {folder for pattern in DECIDING for folder in LIBRARY.glob(pattern)}
+    waiting = [LIBRARY / f"{name}.py" for name in DECISIONS] + [
+        path
+        for path in python_files("_utils")
+        if path.stem.partition("_")[0] in ROLES or (path.parent in deciding and not is_system(path))
+        if path.stem != "__init__" or "model" in path.parts
+    ]
+    found = set()
+    while waiting:
+        if (path := waiting.pop()) not in found:
+            found.add(path)
+            waiting += [target for target in used(path) if not is_system(target)]
+    return frozenset(found)
 
 
 def library_files() -> dict[str, Path]:
     """Return the library's files by their dotted names."""
     return {
-        ".".join(path.relative_to(LIBRARY.parent).with_suffix("").parts): path
+        f"kvmha.{name_of(path).replace('/', '.')}".removesuffix(".__init__"): path
         for path in python_files("_utils")
-        if path.name != "__init__.py"
+        if path.name != "__init__.py" or "model" in path.parts
     }
 
 
@@ -123,56 +147,44 @@ def listed(problems: Iterable[str]) -> str:
     return "\n".join(sorted(problems))
 
 
-def test_only_system_files_reach_outside():
+def test_decisions_do_no_io():
     problems = []
-    for path in python_files("_utils"):
-        if role(path) == "system":
-            continue
-        allowed = EXCEPTIONS.get(str(path.relative_to(LIBRARY)), set())
+    for path in decisions():
+        allowed = EXCEPTIONS.get(name_of(path), set())
         reached = {name.partition(".")[0] for name in imported(path)} & OUTSIDE - allowed
         reached |= {"open", "input", "print", "exec", "eval", "__import__"} & calls(path)
-        if "salt_adapter" not in path.parts:
-            reached |= {short(target) for target in used(path) if role(target) == "system"}
+        reached |= {short(target) for target in used(path) if is_system(target)}
         problems += [f"{short(path)}: {name}" for name in reached]
     assert not problems, listed(problems)
 
 
-def test_roles_import_downward():
-    """Keys of the pillar need only core and each other; formats of tools nothing of the pillar."""
-    allowed = {
-        "core": {"core"},
-        "reading": {"core", "reading"},
-        "schema": {"core", "reading", "schema"},
-        "spec": {"core", "reading", "schema", "spec"},
-        "format": {"core", "format", "logic"},
-    }
+def test_only_folders_of_decisions_use_the_prefix_system():
+    deciding = {folder for pattern in DECIDING for folder in LIBRARY.glob(pattern)}
+    released = {LIBRARY / "notifications", *LIBRARY.glob("compat/former/*")}
+    marked = {path.parent for path in LIBRARY.rglob("system*.py")}
+    assert marked - released <= deciding
+
+
+def test_formats_know_nothing_of_the_pillar():
     problems = [
         f"{short(path)}: {short(target)}"
-        for path in python_files("_utils")
-        if role(path) in allowed
+        for path in LIBRARY.rglob("format*.py")
         for target in used(path)
-        if role(target) not in allowed[role(path)]
+        if "model" in target.parts or target.stem.startswith(("desired", "validate"))
     ]
     assert not problems, listed(problems)
 
 
-def test_no_circle_between_folders():
-    """A subject has three storeys: its keys, its logic, and what reaches outside."""
+def test_no_circle_between_subjects():
+    """A subject of the stack has two storeys: its decisions, and what reaches outside."""
 
-    def storey(path: Path) -> str:
-        subject = path.relative_to(LIBRARY).parts[0]
-        if subject == "core":
-            return subject
-        if subject == "observing":  # its facts lie below the jobs, and its views above
-            subject = str(path.relative_to(LIBRARY).parent)
-        if role(path) == "schema":
-            return f"{subject}/schema*"
-        acts = role(path) == "system" or subject == "salt_adapter"
-        return f"{subject}/system*" if acts else subject
+    def storey(path: Path) -> tuple[str, bool]:
+        return path.relative_to(LIBRARY).parts[1], path in decisions()
 
     graph = defaultdict(set)
-    for path in library_files().values():
-        graph[storey(path)] |= {storey(target) for target in used(path)} - {storey(path)}
+    for path in LIBRARY.glob("stack/*/**/*.py"):
+        targets = (it for it in used(path) if it.match("stack/*/*") or it.match("stack/*/*/*"))
+        graph[storey(path)] |= set(map(storey, targets)) - {storey(path)}
     graphlib.TopologicalSorter(graph).prepare()  # raises CycleError, which names the circle
 
 
@@ -181,45 +193,10 @@ def test_no_circle_between_files():
     graphlib.TopologicalSorter(graph).prepare()
 
 
-def imports_from(folder: str) -> set[str]:
-    return {name for path in python_files(f"_utils/kvmha/{folder}") for name in imported(path)}
-
-
-def test_the_library_for_pacemaker_imports_none_of_its_users():
-    ours = {name.split(".")[1] for name in imports_from("pacemaker") if name.startswith("kvmha.")}
-    assert ours == {"agents", "core", "schema", "pacemaker"}
-
-
-def test_observing_goes_from_facts_to_problems_to_views():
-    for folder, above in {"facts": ("problems", "views"), "problems": ("views",)}.items():
-        prefixes = tuple(f"kvmha.observing.{name}." for name in above)
-        assert not [it for it in imports_from(f"observing/{folder}") if it.startswith(prefixes)]
-
-
-def test_system_files_know_nothing_of_salt():
-    problems = [
-        f"{short(path)}: {name}"
-        for path in python_files("_utils")
-        if role(path) == "system" and "system_salt" not in path.stem
-        for name in imported(path)
-        if name.partition(".")[0] == "salt" or name.startswith("kvmha.core.converge")
-    ]
-    assert not problems, listed(problems)
-
-
-def test_programs_are_run_by_the_runner_alone():
-    problems = [
-        short(path)
-        for path in python_files("_utils")
-        if "subprocess" in {name.partition(".")[0] for name in imported(path)}
-    ]
-    assert problems == ["_utils/kvmha/core/runner.py"]
-
-
 def test_states_know_nothing_but_converge():
     """And what the master does, for those of the orchestration."""
     standard = {"__future__", "typing", "collections"}
-    adapters = {f"kvmha.salt_adapter.{name}" for name in ("loading", "modules", "states")}
+    adapters = {f"kvmha.jobs.salt_adapter.{name}" for name in ("loading", "modules", "states")}
     homes = {"kvmha.core.converge", *adapters}
     problems = [
         f"{short(path)}: {name}"
@@ -299,7 +276,7 @@ def test_no_salt_file_shadows_a_library():
 
 
 def test_an_alias_of_a_module_is_made_of_its_path():
-    """``as pacemaker`` tells which ``system.py`` is meant; ``as build`` hides it."""
+    """``as vm_clone`` tells which file is meant; ``as build`` hides it."""
 
     def words(name: str) -> set[str]:
         return {word.removesuffix("s") for word in name.replace(".", "_").split("_")}

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -16,12 +18,17 @@ PYTHON = [*CODE, "tests", "scripts/generate", "scripts/pictures"]
 
 @pytest.mark.parametrize(
     "arguments",
-    [["ruff", "check", *(name for name in PYTHON if (ROOT / name).exists())], ["mypy"]],
-    ids=["ruff", "mypy"],
+    [
+        ["-m", "ruff", "check", *(name for name in PYTHON if (ROOT / name).exists())],
+        ["-m", "mypy"],
+        [str(Path(sys.executable).with_name("lint-imports")), "--no-cache"],
+    ],
+    ids=["ruff", "mypy", "import-linter"],
 )
 def test_linter_finds_nothing(arguments):
+    env = os.environ | {"PYTHONPATH": "_utils"} if "-m" not in arguments else None
     done = subprocess.run(
-        [sys.executable, "-m", *arguments], cwd=ROOT, capture_output=True, text=True, check=False
+        [sys.executable, *arguments], cwd=ROOT, env=env, capture_output=True, text=True, check=False
     )
     assert done.returncode == 0, done.stdout + done.stderr
 

@@ -55,10 +55,10 @@ CALLS = {
         ("disks a confirm=alpha", "cluster_wide.write_disks", [["a"]], None, {"addresses": ["a"]}),
     ],
     "kvmha_backup": [
-        ("collect", "system_node.sealed_objects", [], "s", {"sealed": "s"}),
-        ("restore_plan s", "system_node.plan_restore", ["s"], PLAN, DONE),
-        ("restore_apply s expect=d", "system_node.restore", ["s", "d"], PLAN, DONE),
-        ("history a", "system_node.history", [["a"]], {"a": (1, "b")}, {"a": (1, "b")}),
+        ("collect", "on_node.sealed_objects", [], "s", {"sealed": "s"}),
+        ("restore_plan s", "on_node.plan_restore", ["s"], PLAN, DONE),
+        ("restore_apply s expect=d", "on_node.restore", ["s", "d"], PLAN, DONE),
+        ("history a", "on_node.history", [["a"]], {"a": (1, "b")}, {"a": (1, "b")}),
     ],
     "kvmha_adopt": [
         ("observe v", "node_vm.observe", ["v"], Observed(), {"hosts": [], "placed": {}}),
@@ -86,7 +86,7 @@ CALLS = {
 def test_arguments_keys_and_confirmation(node, programs, monkeypatch, tmp_path, module, row):  # noqa: F811, PLR0917
     (command, path, arguments, result, released), calls = row, []
     adapters, (alias, _, name) = (
-        import_module(f"kvmha.compat.system_{module}"),
+        import_module(f"kvmha.compat.{module}"),
         path.rpartition("."),
     )
     owner = getattr(adapters, alias) if alias else adapters

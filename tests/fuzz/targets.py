@@ -20,18 +20,18 @@ from kvmha.stack.corosync import format_cmap, format_tools
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.corosync.corosync import export_conf
 from kvmha.stack.disks import format_layout, format_sbd
-from kvmha.stack.fencing import format_log, format_stonith_admin
+from kvmha.stack.fencing.format_tools import devices, events
 from kvmha.stack.host import format_fstab, format_hosts, format_sysconfig
 from kvmha.stack.pacemaker import (
     desired_xml,
     format_agent,
-    format_attrd,
     format_crm_mon,
     format_crm_simulate,
     format_crm_verify,
     format_scores,
 )
 from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.format_tools import reports
 from kvmha.stack.storage import format_health
 from kvmha.stack.storage.gfs2 import format as gfs2
 from kvmha.stack.storage.growth import format as growth
@@ -318,7 +318,7 @@ def _agent_metadata(text):
 
 @target("fencing_log", output)
 def _fencing_log(text):
-    list(format_log.events(text.splitlines(), datetime(2027, 1, 2)))
+    list(events(text.splitlines(), datetime(2027, 1, 2)))
 
 
 @target("lvm_report", output, "program_output/lvm/*/output.txt")
@@ -359,11 +359,9 @@ target("crm_mon", output, "notifications/*.xml", "program_output/crm_mon/*/outpu
     format_crm_mon.parse
 )
 target("crm_verify", output, "program_output/crm_verify/*/output.txt")(format_crm_verify.errors)
-target("stonith_admin", output, "program_output/stonith*/*/output.txt")(
-    format_stonith_admin.devices
-)
+target("stonith_admin", output, "program_output/stonith*/*/output.txt")(devices)
 target("debugfs.ocfs2", output, "program_output/debugfs.ocfs2/*/output.txt")(ocfs2.parse)
 target("libvirt_object", output, "libvirt_objects/*/defined.xml")(format_objects.read)
 target("grub.cfg", output)(format_grub.first_linux)
 target("screenshot", bytes)(format_screenshot.as_png)
-target("attrd", output)(format_attrd.reports)
+target("attrd", output)(reports)

@@ -33,7 +33,7 @@ def imported(pattern: str, then: str = "") -> list[str]:
 
 def test_loading_all_runners_imports_no_command():
     names = imported("_runners/*.py")
-    assert not [name for name in names if name.endswith(".system_master")]
+    assert not [name for name in names if name.endswith(".on_master")]
     assert 0 < len(names) <= 190
 
 
@@ -47,7 +47,7 @@ def test_a_node_reads_its_pillar_for_a_look_with_few_modules():
 
 def test_the_basic_aspects_import_no_other_reader():
     names = imported("_modules/kvmha_job.py", "import kvmha.observing.readers.on_node")
-    readers = {it.reader for it in Aspect if f"kvmha.observing.facts.system_{it.reader}" in names}
+    readers = {it.reader for it in Aspect if f"kvmha.observing.readers.{it.reader}" in names}
     assert readers == {"basic"}
     assert not [
         it for it in names if it.startswith(("kvmha.stack.storage.storage", "kvmha.disks.system"))

@@ -22,7 +22,7 @@ from salt.utils.dicttrim import trim_dict
 
 from benchmarks.vms_inside import deploy, document
 from kvmha.core import files
-from kvmha.core.garbage import seldom_collected
+from kvmha.core.memo import seldom_collected
 from kvmha.jobs.salt_adapter.signed_client import SignedClient
 from kvmha.stack.host import format_fstab
 from kvmha.stack.vms.domain import merge
@@ -52,7 +52,7 @@ def calls_of(plan) -> int:
     def note(frame, event, _argument):
         nonlocal count
         path = frame.f_code.co_filename
-        varies = path.endswith("/system_processes.py")  # with the machine's other processes
+        varies = path.endswith("/processes.py")  # with the machine's other processes
         count += event == "call" and path.startswith(own) and not varies
 
     plan()  # imports, and what is read only once in a process

@@ -159,7 +159,7 @@ class Node:
             )
         return seen
 
-    def jobs__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
+    def deployment__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
         answer = survey.answer_of(steps(self.spec), self.kvmha_observe__plan())
         plans = {step: it for step, it in answer.plans.items() if only is None or step in only}
         return replace(answer, plans=plans, is_recorded=self.has_storage)
@@ -313,7 +313,7 @@ class Node:
     def key_rotation__can_switch(self) -> bool:
         return True
 
-    def cluster_key__prove_key(self, challenge: str) -> str:
+    def key__prove_key(self, challenge: str) -> str:
         return hmac.new(self._written.key, challenge.encode(), "sha256").hexdigest()
 
     def cluster_wide__plan_changes(self) -> Plan:
@@ -381,7 +381,7 @@ class Node:
 
     # Nodes that leave
 
-    def node_removal__plan_departure(self, **_: Any) -> Departure:
+    def removal__plan_departure(self, **_: Any) -> Departure:
         name = self.host.name
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
         todo = Plan((change,) if self.host.written else (), name)
@@ -389,8 +389,8 @@ class Node:
         paused = sorted(self.host.paused & self.host.domains)
         return Departure(todo, nowayout, tuple(paused), {})
 
-    def node_removal__depart(self, expect: str, **_: Any) -> Plan:
-        done = self.node_removal__plan_departure().plan
+    def removal__depart(self, expect: str, **_: Any) -> Plan:
+        done = self.removal__plan_departure().plan
         done.refuse_stale(expect)
         self.maintenance__hold()
         self.host.held, self.host.written = False, None

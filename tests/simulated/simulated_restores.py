@@ -18,7 +18,7 @@ _BACKUP = "20261227T010000Z"
 class NodeWithRestores(Node):
     """A node that has the backups mounted. The real code stops and starts its VMs."""
 
-    def restore__preview(self, request: dict[str, Any]) -> Preview:
+    def vm_restore__preview(self, request: dict[str, Any]) -> Preview:
         assert self.has_storage
         name = request["to"] or request["vm"]
         if not request["to"]:
@@ -28,8 +28,8 @@ class NodeWithRestores(Node):
         changes = tuple(Change(Action.CREATE, f"file:{path}", None, "new") for path in new)
         return Preview(_BACKUP, Plan(changes), {"name": name})
 
-    def restore__restore(self, request: dict[str, Any], expect: str) -> Plan:
-        self.restore__preview(request).plan.refuse_stale(expect)
+    def vm_restore__restore(self, request: dict[str, Any], expect: str) -> Plan:
+        self.vm_restore__preview(request).plan.refuse_stale(expect)
         if request["to"]:
             self.cluster.files.append(_disk(request["to"]))
             return Plan()

@@ -149,7 +149,7 @@ class NodeWithVms(Node):
 
     # Adoption
 
-    def adoption__observe(self, vm: str, **_: Any) -> Answer:
+    def vm_adoption__observe(self, vm: str, **_: Any) -> Answer:
         host, seen = self.host, {}
         if vm in host.defined | host.domains:
             state = "running" if vm in host.domains else "shut off"
@@ -160,7 +160,7 @@ class NodeWithVms(Node):
         is_placed = self.has_storage and _xml_path(vm) in self.cluster.files
         return seen | {"placed": {"vmstore": _XML} if is_placed else {}}
 
-    def adoption__list_reachable(self, paths: list[str], **_: Any) -> Answer:
+    def vm_adoption__list_reachable(self, paths: list[str], **_: Any) -> Answer:
         known = _REACH["paths"] | {view.get("stable"): view for view in _REACH["paths"].values()}
         seen = (path for path in paths if self.has_storage or path.startswith("/dev/"))
         views = {path: {"there": False} for path in paths} | {path: known[path] for path in seen}
@@ -172,10 +172,10 @@ class NodeWithVms(Node):
             return offer
         return replace(offer, fits={"old1": Fit(Needs("kvm"), {})})
 
-    def adoption__rehearse(self, **_: Any) -> Plan:
+    def vm_adoption__rehearse(self, **_: Any) -> Plan:
         return Plan()
 
-    def adoption__take(self, vm: str, steps: list[str], **kwargs: Any) -> list[str]:
+    def vm_adoption__take(self, vm: str, steps: list[str], **kwargs: Any) -> list[str]:
         for step in steps:
             if step == "shutdown":
                 self.cluster.shut_down(vm, self.host.name)

@@ -70,7 +70,7 @@ class Minion(
 ):
     """A node with all of its stand-ins."""
 
-    def facts__observe(self, aspects: Any, **_: Any) -> ObservedNode:
+    def readers__observe(self, aspects: Any, **_: Any) -> ObservedNode:
         asked = set(map(Aspect, aspects))
         seen = self.kvmha_observe__node(thorough=Aspect.EXAMINATION in asked)
         others = [it.value for it in Aspect if it not in asked]
@@ -227,7 +227,7 @@ def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]
 
 def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], digest: str) -> Any:
     """Run the library's own code, unless the node has a method ``FOLDER__FUNCTION`` for it."""
-    *_, folder, _, function = name.split(".")
+    *_, folder, _, function = name.replace("operations.vm.", "vm_").split(".")
     if entry == "task" and jobs_lock._held:
         raise Violation(f"the master keeps the cluster locked during {name}")
     if stand_in := getattr(node, f"{folder}__{function}", None):
@@ -236,7 +236,7 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], d
     with (
         TemporaryDirectory() as locks,
         patch.object(lock, "_path", lambda vm: Path(locks, Path(vm).name)),
-        patch.object(readers, "observe", lambda _, aspects, **__: node.facts__observe(aspects)),
+        patch.object(readers, "observe", lambda _, aspects, **__: node.readers__observe(aspects)),
         patch.object(node_calls, "answer", lambda _, *call: _step_of_job(node, *call, digest)),
         patch.object(listing, "_addresses", lambda *_: {}),
     ):

@@ -30,7 +30,7 @@ def test_it_gets_what_the_others_have_before_its_standby_ends(  # noqa: PLR0917
     monkeypatch.setattr(Minion, function, standin_plan, raising=False)
     outcome = site.type("maintenance ha-host1 end=True confirm=ha-host1")
     assert outcome.status == 0, outcome.problems
-    stopped, started = "\n".join(site.cluster.log).split("maintenance.system_node.start")
+    stopped, started = "\n".join(site.cluster.log).split("maintenance.on_node.start")
     calls = started.partition("set_standby")[0] if sls == "memory" else stopped
     assert (f"ha-host1: state.sls mods=kvmha.node.{sls}" in calls) is is_deployed
 

@@ -110,7 +110,7 @@ def test_an_explanation_waits_longer_only_for_the_dc(site_with, monkeypatch, dc,
 
 
 def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeypatch):
-    site, observe, looks = site_with(), Minion.facts__observe, []
+    site, observe, looks = site_with(), Minion.readers__observe, []
     slow = host_of(site, "web1")
     with pytest.raises(Killed):
         site.type("snapshot_vm web1 first", site.world(kill_after=1))
@@ -121,7 +121,7 @@ def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeyp
         seen = observe(node, aspects).to_dict()
         return ObservedNode.from_dict(seen | {"busy": ["kvmha_job.act"] if is_busy else []})
 
-    monkeypatch.setattr(Minion, "facts__observe", busy_at_first)
+    monkeypatch.setattr(Minion, "readers__observe", busy_at_first)
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     assert timed(site, "snapshot_vm db1 second", {slow: 20})[1] > 40
     assert timed(site, "snapshot_vm db1 third", {slow: 20})[1] == 2
@@ -129,13 +129,13 @@ def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeyp
 
 def observing(monkeypatch, name, changes):
     """Let the node ``name`` answer each look with the aspects that ``changes`` returns."""
-    observe = Minion.facts__observe
+    observe = Minion.readers__observe
 
     def changed(node, aspects, **_):
         answers.clear()
         return replace(observe(node, aspects), **(changes() if node.host.name == name else {}))
 
-    monkeypatch.setattr(Minion, "facts__observe", changed)
+    monkeypatch.setattr(Minion, "readers__observe", changed)
     monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", answers := {})
 
 

@@ -26,10 +26,16 @@ _HERE = Path(__file__).parent
 _SETTINGS = yaml.safe_load((_HERE / "settings.yaml").read_text())
 _PRINT_FILES = f"""
 import json, pathlib, sys, tempfile
-from kvmha.stack.host import desired_boot
-from kvmha.stack.pillar import load
-from kvmha.stack.resources.agents import system_install as system
-from kvmha.stack.vms import desired_monitor
+try:
+    from kvmha.stack.host import desired_boot
+    from kvmha.stack.pillar import load
+    from kvmha.stack.resources.agents import system_install as system
+    from kvmha.stack.vms import desired_monitor
+except ModuleNotFoundError:  # release 1.1
+    from kvmha.host import desired_boot
+    from kvmha.pillar import load
+    from kvmha.resources.agents import system
+    from kvmha.vms import desired_monitor
 
 with tempfile.TemporaryDirectory() as name:
     system.install(folder := pathlib.Path(name))

@@ -1,4 +1,4 @@
-"""Turn the adapters in ``system_MODULE.py`` into functions of the Salt module ``MODULE``.
+"""Turn the adapters in ``MODULE.py`` into functions of the Salt module ``MODULE``.
 
 An adapter keeps a released function that only the master called. It takes the module's globals and
 the released arguments, calls a typed node function, and returns the released keys. Its docstring

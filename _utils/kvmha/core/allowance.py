@@ -9,8 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from kvmha.core.change import Change
-from kvmha.core.disruption import Disruption
+from kvmha.core.change import Change, Disruption
 
 DEPLOY = "salt-run kvmha.deploy"
 GROW = f"grow the filesystem: enlarge its LUN or volume, then {DEPLOY}"

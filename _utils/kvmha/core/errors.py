@@ -6,7 +6,9 @@ import errno
 import posixpath
 import re
 import shlex
-from collections.abc import Iterable, Mapping, Sequence
+import struct
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
@@ -16,6 +18,15 @@ _URL = re.compile(r"\b\w+://\S+")
 # Up to the last @ where a password has a slash in it: what follows the first colon is no port.
 _LOGIN = re.compile(r"(?<=://)([^/\s]*@|[^/:\[\s]*:(?!\d*(/|$))\S*@)")
 _QUERY = re.compile(r"\?.+")  # signed links have their key there
+_UNEXPECTED = (
+    LookupError,
+    ValueError,
+    ArithmeticError,
+    TypeError,
+    AttributeError,
+    RecursionError,
+    struct.error,
+)
 
 
 def shown_urls(text: str) -> str:
@@ -140,3 +151,15 @@ def refuse_options(given: Mapping[str, Any]) -> None:
                 raise KvmhaError(
                     f"{text!r} begins with a hyphen, and could be read as an option", hint=hint
                 )
+
+
+@contextmanager
+def output_of(program: str) -> Iterator[None]:
+    """Decorate a parser: a missing field, or a value of another type, becomes a KvmhaError."""
+    try:
+        yield
+    except _UNEXPECTED as error:
+        raise KvmhaError(
+            f"cannot read the output of {program}: {type(error).__name__}: {str(error)[:200]}",
+            hint=f"check that {program} works on this host",
+        ) from error

@@ -7,6 +7,7 @@ next plan, and every change, reads it anew. Callers must not modify what they ge
 from __future__ import annotations
 
 import functools
+import gc
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -16,6 +17,7 @@ P = ParamSpec("P")
 R = TypeVar("R")
 _SEEN: ContextVar[dict[Hashable, Any] | None] = ContextVar("seen", default=None)
 _KEPT = 16
+_NEW_OBJECTS = 500_000
 
 
 class _Same:
@@ -95,3 +97,15 @@ def derived(function: Callable[P, R]) -> Callable[P, R]:
         return result(*map(_key, args))
 
     return call
+
+
+@contextmanager
+def seldom_collected() -> Iterator[None]:
+    """Collect garbage less often in a short block: each time searches all of Salt's objects."""
+    before = gc.get_threshold()[0]
+    gc.set_threshold(_NEW_OBJECTS)
+    try:
+        yield
+    finally:
+        if before != _NEW_OBJECTS:  # otherwise another thread restores it
+            gc.set_threshold(before)

@@ -13,7 +13,7 @@ from kvmha.core.allowance import DEPLOY as DEPLOY  # noqa: PLC0414 - a word of e
 from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.change import Action as Action  # noqa: PLC0414
 from kvmha.core.change import Change as Change  # noqa: PLC0414
-from kvmha.core.disruption import Disruption as Disruption  # noqa: PLC0414
+from kvmha.core.change import Disruption as Disruption  # noqa: PLC0414
 from kvmha.core.errors import Refused, StalePlan
 from kvmha.core.serialize import load
 

@@ -8,7 +8,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from kvmha.core.disruption import Disruption
+from kvmha.core.change import Disruption
 from kvmha.core.errors import Refused
 from kvmha.jobs import progress
 

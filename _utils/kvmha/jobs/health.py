@@ -9,8 +9,8 @@ from typing import Any
 from kvmha.core.errors import Problem, texts
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import excuses, gather, incidents
-from kvmha.jobs.checks import write_test_files
 from kvmha.jobs.nodes import Nodes, is_silent
+from kvmha.jobs.on_node import write_test_files
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import USUAL, Aspect

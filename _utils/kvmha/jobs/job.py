@@ -13,10 +13,10 @@ from kvmha.core.plan import Disruption, Plan
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import gather, incidents, lock
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.checks import plan_votes
 from kvmha.jobs.focus import FirstLook, Focus, first_look
 from kvmha.jobs.health import keep_as_latest, observe
 from kvmha.jobs.nodes import C, Nodes, Wait, required
+from kvmha.jobs.on_node import plan_votes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.model.cluster import ClusterSpec
@@ -235,7 +235,7 @@ class Job:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> R:
-        """Run ``function`` on ``node``, and return its result: see ``system_node_calls``."""
+        """Run ``function`` on ``node``, and return its result: see ``node_calls``."""
         return self.ask_each([node], function, *args, **kwargs)[node]
 
     def task(

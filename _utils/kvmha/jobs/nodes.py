@@ -11,7 +11,7 @@ from kvmha.core import files, printable, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import incidents, lock, progress
-from kvmha.jobs.history import receive
+from kvmha.jobs.on_node import receive
 from kvmha.jobs.salt_adapter import commands, waiting
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.waiting import Replies, Silent

@@ -256,7 +256,7 @@ class ClusterSpec:
         example=500,
     )
     former_vms: tuple[Vm, ...] = ()  # no key of the pillar
-    moving_vms: tuple[Vm, ...] = ()  # nor this: see ``system_homes.housed``
+    moving_vms: tuple[Vm, ...] = ()  # nor this: see ``homes.housed``
     migrate_by_default: frozenset[str] = frozenset()  # nor this: VMs that migrate without the key
     tpm_vms: frozenset[str] = frozenset()  # those of them with a TPM: see ``tpm_migration``
     restarting_vms: frozenset[str] = frozenset()  # those that their TPM or SELinux keeps from it
@@ -292,7 +292,7 @@ class ClusterSpec:
         return next((it.first_name for it in (*self.vms, *self.former_vms) if it.name == vm), vm)
 
     def migrates(self, vm: Vm) -> bool:
-        """Return True if Pacemaker may migrate ``vm``: see ``system_migration_default``."""
+        """Return True if Pacemaker may migrate ``vm``: see ``migration_exceptions``."""
         return bool(vm.migrate) and vm.name not in self.restarting_vms
 
     def has_migration_settings(self, vm: Vm) -> bool:
@@ -363,3 +363,8 @@ def xml_path(spec: ClusterSpec, vm: Vm) -> str:
     /etc/libvirt/qemu (resource-agents, heartbeat/VirtualDomain).
     """
     return f"{spec.folder_of(vm)}/{vm.name}.xml"
+
+
+def monitor_path(spec: ClusterSpec, vm: Vm) -> str:
+    """Return the path of the program that asks the guest of ``vm``, on the shared filesystem."""
+    return f"{spec.folder_of(vm)}/monitor"

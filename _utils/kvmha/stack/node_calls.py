@@ -218,7 +218,7 @@ def result(function: Callable[..., Any], response: Any) -> Any:
 def marked(entry: str, name: str) -> Callable[..., Any]:
     """Return the function ``name``; raise KvmhaError unless it is marked for ``entry``."""
     module, _, attribute = name.rpartition(".")
-    if re.fullmatch(r"(\w+\.)+system\w*", module):
+    if re.fullmatch(r"(\w+\.)+\w+", module):
         with suppress(ModuleNotFoundError, AttributeError):
             function = getattr(importlib.import_module(f"kvmha.{module}"), attribute)
             if inspect.isfunction(function) and _ENTRIES.get(function) == entry:

@@ -14,7 +14,7 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.stack.agents.state import POWEROFF, RUN
-from kvmha.unattended.poweroff_verb import OWN_PART
+from kvmha.stack.host.desired_runtime import OWN_PART
 
 log = logging.getLogger(__name__)
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.model.cluster import xml_path
+from kvmha.model.cluster import monitor_path, xml_path
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms
 from kvmha.stack.vms import desired_monitor
@@ -42,7 +42,7 @@ def resource_agent(spec, libvirt, tmp_path):
     folder.mkdir(parents=True)
     (folder / "disk0.raw").write_bytes(guest.boot_sector().ljust(1024**2, b"\x00"))
     Path(xml_path(spec, vm)).write_text(desired.desired_xml(spec, vm, desired.Observed()))
-    program = Path(desired_monitor.path(spec, vm))
+    program = Path(monitor_path(spec, vm))
     program.write_text(desired_monitor.script(spec, vm))
     program.chmod(0o755)
     (params,) = vms.primitive(spec, vm).params

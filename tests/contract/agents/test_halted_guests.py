@@ -14,7 +14,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.model.cluster import xml_path
+from kvmha.model.cluster import monitor_path, xml_path
 from kvmha.operations.vm.power import resume
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
@@ -49,7 +49,7 @@ class Host:
         self.guest = Guest("127.0.0.1", self.run)
         self.xml, self.check = (
             Path(xml_path(spec, vm)),
-            Path(desired_monitor.path(spec, vm)),
+            Path(monitor_path(spec, vm)),
         )
         self.xml.parent.mkdir()
         self.run(["truncate", "-s", "64M", str(self.xml.with_name("disk0.raw"))])

@@ -14,7 +14,7 @@ import yaml
 
 from kvmha.core.serialize import to_dict
 from kvmha.stack.corosync import format_cmap, format_tools
-from kvmha.stack.fencing import format_stonith_admin
+from kvmha.stack.fencing.format_tools import devices
 from kvmha.stack.pacemaker import format_crm_mon, format_crm_verify
 from kvmha.stack.storage.lvm import format_report
 from kvmha.stack.storage.ocfs2 import format as ocfs2
@@ -31,7 +31,7 @@ PARSERS: Mapping[str, Callable[[str], Any]] = {
     "crm_verify": format_crm_verify.errors,
     "debugfs.ocfs2": ocfs2.parse,
     "lvm": format_report.parse,
-    "stonith_admin": format_stonith_admin.devices,
+    "stonith_admin": devices,
     "virsh": format_virsh.domstats,
 }
 

@@ -9,7 +9,7 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import to_dict
-from kvmha.jobs.checks import plan_votes
+from kvmha.jobs.on_node import plan_votes
 from kvmha.operations.cluster.shutdown import on_master as shutdown
 from kvmha.operations.host.patch import on_master as patch
 from kvmha.operations.vm.restart import on_master as vm_restart

@@ -44,7 +44,7 @@ def test_a_request_names_its_entry_and_arrives(here):
         "stack.vms.vm_power.stop",  # it acts
         "stack.vms.vm_power.cut_power",  # it is not marked
         "stack.vms.vm_power.pacemaker",
-        "operations.nothing.system_node.stop",
+        "operations.nothing.on_node.stop",
         "core.files.read",
         "",
     ],

@@ -28,10 +28,10 @@ class Meta:
     bytes), address, path, device, scalars (a free mapping of scalars), nvsets (such a mapping,
     or a list of sets of name-value pairs), permission (see there) or object; ``many`` makes it a
     list of them; ``of`` is the dataclass of an object, or its name where it holds itself. ``xml``
-    is where the CIB keeps it (see ``kvmha.model.schema.xml_fields``); ``only`` names the kinds of the
+    is where the CIB keeps it (see ``xml_fields``); ``only`` names the kinds of the
     object that
     may have it; with ``blank`` an empty text is a value. ``key`` is where corosync.conf keeps it,
-    if not under the field's own name (see ``kvmha.stack.corosync.keys``); with ``reloadable`` a running
+    if not under the field's own name (see ``stack.corosync.keys``); with ``reloadable`` a running
     corosync takes over a change of it. A value has one line, but where it goes into XML or with
     ``lines``. A size is rounded up to a multiple of ``step``. Forms that an earlier release
     has saved hold the ``former_default`` where nobody has filled them in. ``alias`` is a second

@@ -362,7 +362,7 @@ class Settings:
 
 
 class Aspect(Enum):
-    """The value names the field of ``ObservedNode``, and the function in ``system_{reader}.py``.
+    """The value names the field of ``ObservedNode``, and the function in ``readers/{reader}.py``.
 
     The first of ``labels`` stands for the aspect in messages and metrics; records have all of them.
     """

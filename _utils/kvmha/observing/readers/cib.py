@@ -9,6 +9,7 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
+from kvmha.model.cluster import monitor_path
 from kvmha.observing.facts.aspects import Configuration, Crm, Overrides, Schedule
 from kvmha.observing.readers.look import IF_LATE, Look
 from kvmha.stack.host import host
@@ -19,14 +20,13 @@ from kvmha.stack.pacemaker.cib.history import suspended_checks
 from kvmha.stack.pacemaker.cib.marks import STOPPED
 from kvmha.stack.pacemaker.live_cib import query, require_cib
 from kvmha.stack.pacemaker.transitions import Transition, of_simulation
-from kvmha.stack.resources import vm_monitor
 from kvmha.stack.resources.system_room import ordinary_memory
 from kvmha.stack.resources.transition import simulation
 
 
 def configuration(look: Look) -> Configuration:
     """Read this host's copy of the CIB; the pillar may be ahead of it."""
-    scripts = {vm.name: vm_monitor.path(look.spec, vm) for vm in look.spec.vms if vm.monitor}
+    scripts = {vm.name: monitor_path(look.spec, vm) for vm in look.spec.vms if vm.monitor}
     text = host.cib() if scripts else ""
     monitored = tuple(name for name, script in scripts.items() if f'"{script}"' in text)
     if monitored and (live := query(look.runner)):

@@ -25,7 +25,7 @@ _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain w
 
 
 def facts(spec: ClusterSpec) -> dict[str, Any]:
-    """Return what a preflight wants to know of this host, see ``kvmha.operations.deployment.preflight``."""
+    """Return what a preflight wants to know of this host, see ``deployment.preflight``."""
     sbd = spec.fencing.sbd
     over_links = spec.storage.uses_dlm and len(spec.nodes[0].links) > 1
     links = [address for node in spec.nodes for address in node.links]

@@ -64,7 +64,7 @@ def observe(
 
 
 def _reader(aspect: Aspect) -> Any:
-    return getattr(import_module(f"{__name__}_{aspect.reader}"), aspect.value)
+    return getattr(import_module(f"{__package__}.{aspect.reader}"), aspect.value)
 
 
 def _read(aspect: Aspect, *args: Any) -> Any:

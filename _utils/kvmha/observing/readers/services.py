@@ -14,7 +14,7 @@ from kvmha.core.runner import Runner
 from kvmha.observing.facts.aspects import Authkey, Events, Services
 from kvmha.observing.readers.look import Look
 from kvmha.stack.corosync import corosync
-from kvmha.stack.fencing import format_log as fencing_log
+from kvmha.stack.fencing import format_tools
 from kvmha.stack.host import services as host_services
 from kvmha.stack.host.desired_runtime import PROPERTIES, fault
 from kvmha.stack.host_health.examination import present_faults
@@ -69,4 +69,4 @@ def fenced(path: Path = LOG) -> list[dict[str, Any]]:
             lines = stream.read().decode(errors="replace").splitlines()
     except FileNotFoundError:
         return []
-    return list(fencing_log.events(lines, datetime.now()))
+    return list(format_tools.events(lines, datetime.now()))

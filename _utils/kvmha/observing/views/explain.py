@@ -59,7 +59,7 @@ def explain(cib: Any, simulation: Any, vm: str) -> Explanation:
     """Return why ``vm`` runs where it does.
 
     ``vm`` is the name of a VM or the id of a resource, ``cib`` the root of a CIB with its
-    status, ``simulation`` that of crm_simulate's answer (see ``kvmha.stack.pacemaker.format_scores``).
+    status, ``simulation`` that of crm_simulate's answer (see ``format_scores``).
     """
     reading, scores = Reading(cib), parse(simulation)
     by_config = (resource for resource, path in configs(cib).items() if file_name(path) == vm)

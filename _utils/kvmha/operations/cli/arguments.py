@@ -13,8 +13,7 @@ from itertools import takewhile
 from typing import Any, NoReturn
 
 from kvmha.core.errors import KvmhaError
-from kvmha.operations.cli.overview import WIDTH
-from kvmha.operations.cli.runner_verbs import Parameter, Verb, dashed
+from kvmha.operations.cli.runner_verbs import WIDTH, Parameter, Verb, dashed
 from kvmha.unattended.command.verbs import HostVerb
 
 VM, HOST, MINION, FILE = "VM", "HOST", "MINION", "FILE"  # completion goes by these placeholders

@@ -14,9 +14,9 @@ from pathlib import Path
 
 from kvmha import __version__, loader
 from kvmha.core.errors import KvmhaError
-from kvmha.operations.cli import arguments, overview
+from kvmha.operations.cli import arguments
 from kvmha.operations.cli.arguments import Parser, WrongUsage
-from kvmha.operations.cli.runner_verbs import Verb, dashed, names_in, verb_in
+from kvmha.operations.cli.runner_verbs import Verb, dashed, names_in, text, verb_in
 from kvmha.unattended.command.verbs import HOST_VERBS
 
 Verbs = Mapping[str, Path | None]  # the runner file of each verb, if it has one
@@ -60,7 +60,7 @@ def _dispatch(argv: Sequence[str], verbs: Verbs) -> int:
     match argv:
         case [] | ["help" | "-h" | "--help"] | ["help", "-h" | "--help"]:
             modules = {name: path.stem if path else "" for name, path in verbs.items()}
-            sys.stdout.write(f"{overview.text(modules)}\n")
+            sys.stdout.write(f"{text(modules)}\n")
         case ["--version"]:
             sys.stdout.write(f"kvmha {__version__}\n")
         case ["help" | "-h" | "--help", name, *_]:

@@ -6,7 +6,7 @@ import argparse
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.core.disruption import Disruption
+from kvmha.core.change import Disruption
 from kvmha.core.errors import Refused
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import attendant

@@ -14,7 +14,7 @@ from importlib.util import find_spec
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
-from kvmha.core.garbage import seldom_collected
+from kvmha.core.memo import seldom_collected
 from kvmha.core.salt_commands import fetch_modules
 from kvmha.jobs import attendant
 from kvmha.operations.cli import completion

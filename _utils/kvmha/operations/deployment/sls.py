@@ -1,4 +1,4 @@
-"""The contents of the SLS files, as Salt's high data, derived from ``kvmha.stack.stages.stages``."""
+"""The contents of the SLS files, as Salt's high data, derived from ``kvmha.stack.stages``."""
 
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Problem, Refused, texts
-from kvmha.core.garbage import seldom_collected
+from kvmha.core.memo import seldom_collected
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.jobs import absence, attendant, excuses, incidents, lock, silence

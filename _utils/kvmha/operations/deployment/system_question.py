@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.core.disruption import Disruption
+from kvmha.core.change import Disruption
 from kvmha.core.errors import Refused
 from kvmha.jobs import attendant, excuses, lock
 from kvmha.jobs.salt_adapter.master import Master

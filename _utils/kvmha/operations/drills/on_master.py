@@ -10,7 +10,7 @@ from typing import Any
 import kvmha
 from kvmha.core import signals
 from kvmha.core.allowance import AllowanceLike
-from kvmha.core.disruption import Disruption
+from kvmha.core.change import Disruption
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
@@ -72,7 +72,7 @@ def run(
     spec: dict[str, Any] | None = None,
     allow: AllowanceLike = "",
 ) -> dict[str, Any]:
-    """Run the drill ``name``; return ``record`` (see ``kvmha.operations.drills.record``), its ``path``.
+    """Run the drill ``name``; return ``record`` (see ``drills.record``), its ``path``.
 
     ``silent`` replaces ``deadlines.check``. ``allow`` is a limit, and never replaces ``confirm``.
     With ``test``, or after a refusal, nothing is touched: see ``plan`` and ``problems``.

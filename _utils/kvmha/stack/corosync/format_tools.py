@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 
 _LINK = re.compile(r"LINK ID (\d+)")
 # corosync 3.1 has `nodeid:  2:  connected`; 3.0 `nodeid  2:  link enabled:1  link connected:1`.

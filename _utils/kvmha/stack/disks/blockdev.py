@@ -64,7 +64,7 @@ def probe(runner: Runner, path: str) -> tuple[Signature, ...]:
     Asks wipefs, which knows filesystems, RAID, LVM and partition tables, and lists all of
     them where blkid gives up at two; looks itself for an SBD header, which wipefs does not
     know. Where both find nothing, bytes other than zero in any of the places of
-    ``kvmha.stack.disks.samples`` are content: that of a partition whose table is gone, or unknown data.
+    ``samples`` are content: that of a partition whose table is gone, or unknown data.
     A note of ours (``read_note``) is no content. With one, unknown data is what that run left only
     while the first page is blank: any other use of a disk writes there. Else it is called by
     another name, so that nobody takes it for the rest of a run. Changes nothing.

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from kvmha.core.runner import Result, Runner
-from kvmha.stack.fencing import format_stonith_admin
+from kvmha.stack.fencing import format_tools
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.pacemaker import NOT_CONNECTED, NOT_RUNNING_HERE
 
@@ -60,4 +60,4 @@ def _given_up(runner: Runner) -> set[str]:
 
 
 def _listed(done: Result) -> list[str]:
-    return format_stonith_admin.devices(done.stdout) if done.returncode == 0 else []
+    return format_tools.devices(done.stdout) if done.returncode == 0 else []

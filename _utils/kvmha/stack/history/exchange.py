@@ -13,7 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.stack.agents.state import HISTORY_NOTICE
 from kvmha.stack.history.store import Batch, Store
-from kvmha.stack.pacemaker import format_attrd as attrd
+from kvmha.stack.pacemaker.format_tools import reports
 
 _ATTRIBUTE = ("attrd_updater", "--name", HISTORY_NOTICE)
 _LINES = 256  # in an offer
@@ -77,7 +77,7 @@ def notices(runner: Runner) -> dict[str, Notice]:
     """Return the readable notice of each host; none while Pacemaker is stopped."""
     answer = runner.run([*_ATTRIBUTE, "--query", "--all"], ok=None, timeout=_TIMEOUT)
     found = {}
-    for host, value in attrd.reports(answer.stdout).items():
+    for host, value in reports(answer.stdout).items():
         with suppress(KvmhaError, ValueError, zlib.error):
             data = zlib.decompressobj().decompress(base64.b64decode(value[2:]), _UNPACKED)
             found[host] = records.parse(Notice, data.decode(), HISTORY_NOTICE)

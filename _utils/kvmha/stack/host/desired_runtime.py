@@ -48,6 +48,7 @@ done
 printf '%s\\n' "found no Python 3.10 or newer that loads kvmha, lxml and yaml$causes" >&2
 exit 127
 """
+OWN_PART = "finish-poweroff"  # the verb that the unit of a power-off runs
 
 
 @dataclass(frozen=True)

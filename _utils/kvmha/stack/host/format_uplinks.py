@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from kvmha.stack.pacemaker import format_attrd as attrd
+from kvmha.stack.pacemaker import format_tools
 
 _FAULT = re.compile(r",(down|member|tap)=([^,=]+)(?:=([^,]+))?")
 WATCH = "uplink-watch"
@@ -44,7 +44,7 @@ def faults(reports: str) -> dict[str, tuple[LinkFault, ...]]:
     """Return the faults of each host in the output of ``attrd_updater --query --all``."""
     return {
         host: tuple(sorted(_fault(*fault) for fault in _FAULT.findall(report)))
-        for host, report in attrd.reports(reports).items()
+        for host, report in format_tools.reports(reports).items()
     }
 
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import timestamp
-from kvmha.stack.pacemaker import format_attrd as attrd
+from kvmha.stack.pacemaker import format_tools
 from kvmha.stack.pacemaker.cib.history import FailedMigration
 from kvmha.stack.pacemaker.format_crm_mon import ClusterState
 
@@ -193,7 +193,7 @@ def _failures(
 
 def _reported(reports: str, states: re.Pattern[str]) -> dict[str, dict[str, str]]:
     storage: dict[str, dict[str, str]] = {}
-    for host, report in sorted(attrd.reports(reports).items()):
+    for host, report in sorted(format_tools.reports(reports).items()):
         for state, name in states.findall(report):
             storage.setdefault(name, {})[host] = state
     return storage

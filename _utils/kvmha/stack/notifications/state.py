@@ -45,6 +45,8 @@ class State:
 
     def start(self, boot: str) -> None:
         """Begin to watch, during the boot with the ID ``boot``."""
+        for entry in self.tracker.entries.values():  # as release 1.1 has named its sources
+            entry.source = entry.source.removeprefix("kvmha.notifications.system_")
         if boot == self.boot:
             return
         self.boot, self.down_since, self.outage = boot, self.alive, None

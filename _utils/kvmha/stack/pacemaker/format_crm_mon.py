@@ -8,12 +8,12 @@ from typing import Any, TypedDict
 from xml.sax.saxutils import unescape
 
 from kvmha.core import xml_text
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 from kvmha.core.values import timestamp
 from kvmha.stack.agents.state import NO_STARTS, POWEROFF, SICK
 from kvmha.stack.pacemaker.cib.history import FailedMigration
 from kvmha.stack.pacemaker.cib.read import number
-from kvmha.stack.pacemaker.format_operation import resource_of
+from kvmha.stack.pacemaker.format_tools import resource_of
 
 
 class Resource(TypedDict):

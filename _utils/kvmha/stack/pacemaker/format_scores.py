@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 from kvmha.stack.pacemaker import format_crm_simulate
 from kvmha.stack.pacemaker.cib.read import amount, number
 

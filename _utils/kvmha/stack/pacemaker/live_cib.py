@@ -1,4 +1,4 @@
-"""Reading and writing the CIB. Only ``system_transition`` writes to a running cluster."""
+"""Reading and writing the CIB. Only ``transition`` writes to a running cluster."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from kvmha.model.schema.form_yaml import merge
 from kvmha.model.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.stack.corosync.keys import unwritable
 from kvmha.stack.pillar.document import LOCKING, own_document, with_locking
-from kvmha.stack.pillar.quotes import typographic_quotes
+from kvmha.stack.pillar.numbers import typographic_quotes
 from kvmha.stack.vms.libvirt import migration_default
 
 

@@ -1,4 +1,4 @@
-"""Numbers in a pillar file that are read as others than they are written.
+"""Numbers and typographic quotes in a pillar file that are not read as they were meant.
 
 Only the file can tell: Salt hands over ``1.10`` as ``1.1``.
 """
@@ -6,6 +6,7 @@ Only the file can tell: Salt hands over ``1.10`` as ``1.1``.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem
@@ -25,6 +26,8 @@ _LOST = {
 }
 _DECIMAL = re.compile(r"-?(0|[1-9]\d*)(\.\d*[1-9])?")
 _MERGED = re.compile(r"\.<<(\[\d+\])?")
+_QUOTE = "[\u2018-\u201f\u00ab\u00bb]"
+_QUOTED = re.compile(f"{_QUOTE}.*{_QUOTE}")
 
 
 def reread(root: Any) -> tuple[list[Finding], list[Finding]]:
@@ -68,3 +71,16 @@ def _is_text(meta: Meta) -> bool:
     """Tell whether a field takes numbers, too, and no program reads it as one."""
     is_free = meta.xml.endswith(("#", "@description"))
     return meta.kind == "word" and is_free and isinstance(meta.example, str)
+
+
+def typographic_quotes(data: Any, place: str = "") -> Iterator[Problem]:
+    """Yield a warning for each such value in ``data``: to YAML, the quotes are a part of it."""
+    if isinstance(data, Mapping):
+        for key, item in data.items():
+            yield from typographic_quotes(item, f"{place}.{key}" if place else str(key))
+    elif kinds.is_list(data):
+        for index, item in enumerate(data):
+            yield from typographic_quotes(item, f"{place}[{index}]")
+    elif isinstance(data, str) and _QUOTED.fullmatch(data):
+        message = "is in typographic quotes, which become a part of the value"
+        yield Problem(place, message, 'replace them with straight ones (")', "TYPOGRAPHIC_QUOTES")

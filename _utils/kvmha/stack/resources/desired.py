@@ -21,7 +21,7 @@ from kvmha.stack.pacemaker.cib.ids import repeated
 from kvmha.stack.pacemaker.cib.nodes import with_ids
 from kvmha.stack.pacemaker.cib.types import Exact, Types
 from kvmha.stack.pacemaker.desired_xml import encode
-from kvmha.stack.resources import fencing, placement, retry, tiers, vm_monitor, vms
+from kvmha.stack.resources import fencing, placement, retry, tiers, vms
 from kvmha.stack.resources.overlay import flatten, merge
 from kvmha.stack.resources.shorthands import PARTS, former, owners, shorthand
 
@@ -145,7 +145,7 @@ def _former_params(spec: ClusterSpec) -> Iterator[Former]:
     for vm in spec.vms:
         param = functools.partial(Former, vm.resource, "instance_attributes")
         if vm.monitor is None and spec.filesystem_of(vm) is not None:
-            yield from (param(name, value) for name, value in vm_monitor.params(spec, vm).items())
+            yield from (param(name, value) for name, value in vms.monitor_params(spec, vm).items())
         is_set = vm.monitor and vm.monitor.reboot_timeout is not None
         if not is_set and "reboot_timeout" not in vm.params:
             yield param("reboot_timeout")

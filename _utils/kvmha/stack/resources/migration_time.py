@@ -1,4 +1,4 @@
-"""How long live migrations may take, and emptying a host. In milliseconds, unless stated."""
+"""How long migrations, stops and emptying a host may take. In milliseconds, unless stated."""
 
 from __future__ import annotations
 
@@ -71,3 +71,8 @@ def _at_once(spec: ClusterSpec) -> int:
         return spec.libvirt.migration.limit or DEFAULT_LIMIT
     number = int(limit) if str(limit).isdecimal() else 0
     return number or 1 << (len(spec.vms) - 1).bit_length()
+
+
+def to_stop(vm: Vm) -> int:
+    """Return the milliseconds for the guest's shutdown, and for the forced stop after it."""
+    return vm.stop_timeout + vm.forced_stop_timeout

@@ -8,21 +8,13 @@ from kvmha.core.values import duration, whole_seconds
 from kvmha.model.cib import Constraint
 from kvmha.model.cib.parts import Condition, Rule
 from kvmha.model.cib.resources import Resource
-from kvmha.model.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec, monitor_path
 from kvmha.model.schema.xml_fields import scalar_text
 from kvmha.model.storage import Filesystem
 from kvmha.model.vms import Vm
 from kvmha.stack.agents.state import NO_STARTS
 from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP
-from kvmha.stack.resources import (
-    fencing,
-    lvm,
-    migration_time,
-    pinning,
-    placement,
-    storage_watch,
-    vm_monitor,
-)
+from kvmha.stack.resources import fencing, lvm, migration_time, pinning, placement, storage_watch
 from kvmha.stack.resources.agents.virtual_domain import AGENT
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.parts import after, op, values
@@ -87,7 +79,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
                 "storage": " ".join(storage_watch.needed_by(spec, vm)),
                 **({"shutdown_timeout": str(whole_seconds(vm.stop_timeout))} if forced else {}),
                 **(_migration(spec) if spec.has_migration_settings(vm) else {}),
-                **(vm_monitor.params(spec, vm) if vm.monitor else {}),
+                **(monitor_params(spec, vm) if vm.monitor else {}),
                 "autoset_utilization_cpu": "false",
                 "autoset_utilization_host_memory": "false",
                 "autoset_utilization_hv_memory": "false",
@@ -188,3 +180,15 @@ def _migration(spec: ClusterSpec) -> dict[str, str]:
         "migrate_options": migration.options,
     }
     return {name: str(value) for name, value in params.items() if value}
+
+
+def monitor_params(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
+    """Return the parameters that have VirtualDomain ask the guest of ``vm``.
+
+    The agent takes paths of programs, without arguments: one is written for each VM. A start
+    and the end of a migration wait until it succeeds (resource-agents, heartbeat/VirtualDomain).
+    """
+    values = {"monitor_scripts": monitor_path(spec, vm)}
+    if vm.monitor and vm.monitor.reboot_timeout is not None:
+        values["reboot_timeout"] = str(whole_seconds(vm.monitor.reboot_timeout))
+    return values

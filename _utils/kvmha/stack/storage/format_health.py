@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 
 _UNREACHABLE = re.compile(r"^(stalled|lost|damaged) (\S+) (\d+)$", re.MULTILINE)
 _MAP = re.compile(r"^(.+): \d+ \d+ multipath (.*)$", re.MULTILINE)

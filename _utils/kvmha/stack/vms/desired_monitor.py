@@ -15,9 +15,6 @@ from kvmha.core.values import duration, whole_seconds
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.model.vms.monitor import Monitor, place_of
-from kvmha.stack.resources.vm_monitor import path
-
-__all__ = ["changes", "path", "script"]
 
 _RECOVERY_SECONDS = 30  # for a guest after a stall, and for libvirt after its start
 _HEAD = """\

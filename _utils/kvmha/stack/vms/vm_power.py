@@ -22,10 +22,11 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history, settings
 from kvmha.stack.resources import retries
+from kvmha.stack.resources.migration_time import to_stop
 from kvmha.stack.resources.transition import consequences, simulation
 from kvmha.stack.resources.transition.proposal import Proposal, allowing, no_worse_than
 from kvmha.stack.resources.transition.transition import transition
-from kvmha.stack.vms import lock, stop_time
+from kvmha.stack.vms import lock
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 from kvmha.stack.vms.snapshots import catalogues
@@ -54,7 +55,7 @@ def plan_stop_in(
 @acts
 def stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
-    seconds = sum(stop_time.of_vm(here.vm(vm)) for vm in vms) / 1000
+    seconds = sum(to_stop(here.vm(vm)) for vm in vms) / 1000
     cut = partial(cut_power, here.runner, vms, seconds, here.uri) if force else None
     return stop_with(here.runner, vms, _folders(here, vms), here.tell, cut)
 

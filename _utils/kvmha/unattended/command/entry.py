@@ -13,9 +13,8 @@ from collections.abc import Sequence
 from contextlib import redirect_stderr, redirect_stdout, suppress
 from pathlib import Path
 
-from kvmha.stack.host.desired_runtime import COMMAND, COMMAND_MODULE
+from kvmha.stack.host.desired_runtime import COMMAND, COMMAND_MODULE, OWN_PART
 from kvmha.unattended.command.verbs import host_parser
-from kvmha.unattended.poweroff_verb import OWN_PART
 
 _OF_MASTER = (Path("/usr/local/bin/kvmha"), Path("/usr/bin/kvmha"))
 

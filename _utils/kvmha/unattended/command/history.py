@@ -15,8 +15,8 @@ from kvmha.stack.history import caller
 from kvmha.stack.history.entry import COMMAND, REFUSED
 from kvmha.stack.history.query import Query, lines
 from kvmha.stack.history.recording import local_user, on_host
+from kvmha.stack.host.desired_runtime import OWN_PART
 from kvmha.stack.notifications import node_history
-from kvmha.unattended.poweroff_verb import OWN_PART
 
 _UNRECORDED = ("vms", "history", OWN_PART)
 

@@ -14,11 +14,11 @@ from pathlib import Path
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
+from kvmha.stack.host.desired_runtime import OWN_PART
 from kvmha.stack.notifications import outbox
 from kvmha.unattended.command import cluster, history, poweroff, vms
 from kvmha.unattended.command.verbs import host_parser
 from kvmha.unattended.poweroff_request import accepted
-from kvmha.unattended.poweroff_verb import OWN_PART
 
 
 def _node(root: Path) -> str:

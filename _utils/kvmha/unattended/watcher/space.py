@@ -18,7 +18,7 @@ from kvmha.stack.agents.state import USED
 from kvmha.stack.host import host
 from kvmha.stack.notifications import outbox
 from kvmha.stack.notifications.condition import Condition
-from kvmha.stack.pacemaker import format_attrd as attrd
+from kvmha.stack.pacemaker import format_tools
 from kvmha.stack.storage.format_health import FILLING
 from kvmha.stack.storage.health import used_share
 from kvmha.stack.vms import paused
@@ -127,7 +127,9 @@ def _update(runner: Runner, root: Path, resource: str, node: str, hosts: Collect
     mount = str(cib.xpath(_DIRECTORY, id=resource))
     attribute = ["attrd_updater", "--name", f"{USED}{resource}"]
     if node not in hosts:
-        reports = attrd.reports(runner.run([*attribute, "--query", "--all"], timeout=30).stdout)
+        reports = format_tools.reports(
+            runner.run([*attribute, "--query", "--all"], timeout=30).stdout
+        )
         if shares := [float(share) for name, share in reports.items() if name in hosts]:
             _record(root, resource, mount, max(shares))
         return

@@ -185,7 +185,8 @@ class Watcher:
 
 
 def _name(source: Source) -> str:
-    return f"{source.__module__}.{source.__name__}"
+    """This name is stored with each open problem."""
+    return f"{source.__module__.rpartition('.')[2]}.{source.__name__}"
 
 
 def _vms(look: Look, event: Event) -> Sequence[str]:

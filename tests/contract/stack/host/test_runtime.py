@@ -38,7 +38,7 @@ RELEASED_UNIT = """\
 # Managed by kvmha 1.0.0.
 [Service]
 Environment=PYTHONPATH=/var/cache/salt/minion/extmods/utils
-ExecStart=/opt/saltstack/salt/bin/python3.10 -m kvmha.unattended.watcher.watcher
+ExecStart=/opt/saltstack/salt/bin/python3.10 -m kvmha.notifications.system_watcher
 """
 
 

@@ -182,9 +182,9 @@ library, pillar, uri, private = sys.argv[1:]
 sys.path.insert(0, library)
 from kvmha.core.runner import Runner
 from kvmha.jobs.system_node_calls import Here
-from kvmha.stack.pacemaker import format_crm_mon, system as pacemaker
-from kvmha.stack.pillar import load
-from kvmha.stack.vm_backup import system_backup, system_running
+from kvmha.pacemaker import format_crm_mon, system as pacemaker
+from kvmha.pillar import load
+from kvmha.vm_backup import system_backup, system_running
 pacemaker.status = lambda _: format_crm_mon.NOT_RUNNING
 system_running.PRIVATE = pathlib.Path(private)
 system_backup.back_up(Here(Runner(), load(json.loads(pillar)), "{NODE}", uri=uri), "{NAME}")

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from kvmha.core.wait import eventually
+from kvmha.model.cluster import monitor_path
 from kvmha.stack.pillar import load
 from kvmha.stack.vms import desired_monitor
 from kvmha.stack.vms.domain import desired
@@ -42,7 +43,7 @@ def ask(spec, tmp_path, monkeypatch):
 
     def run():
         done = subprocess.run(
-            [*as_system(tmp_path), desired_monitor.path(spec, spec.vms[0])],
+            [*as_system(tmp_path), monitor_path(spec, spec.vms[0])],
             capture_output=True, text=True, check=False, timeout=120,
         )  # fmt: skip
         return done.returncode, (done.stdout + done.stderr).strip()
@@ -63,7 +64,7 @@ def test_guest_is_up_while_its_agent_answers_and_not_after_a_panic(spec, libvirt
         lambda: "" if "Kernel panic" in log.read_text() else "it lives", timeout=120, interval=0.1
     )
     impatient = replace(spec.vms[0], monitor=replace(spec.vms[0].monitor, timeout=3000))
-    Path(desired_monitor.path(spec, impatient)).write_text(desired_monitor.script(spec, impatient))
+    Path(monitor_path(spec, impatient)).write_text(desired_monitor.script(spec, impatient))
     assert ask() == (1, "the guest agent does not answer")
     code, output = agent("monitor")
     assert code == 1

@@ -9,9 +9,8 @@ import shlex
 import pytest
 from salt.utils.args import parse_input
 
-from kvmha.operations.cli import overview, salt_run
+from kvmha.operations.cli import main, runner_verbs, salt_run
 from kvmha.operations.cli.dispatch import all_verbs, read_verb
-from kvmha.operations.cli.main import main
 from kvmha.operations.cli.runner_verbs import names_in
 from kvmha.unattended.command.entry import master_command
 from kvmha.unattended.command.verbs import HOST_VERBS
@@ -45,7 +44,7 @@ def test_one_screen_has_every_function_and_every_verb_of_the_hosts(capsys):
 
 def test_a_function_in_a_new_file_is_a_verb():
     modules = dict.fromkeys(names_in("def new_vm(name): ..."), "kvmha_new")
-    assert re.search("VMs +new-vm", overview.text(modules))
+    assert re.search("VMs +new-vm", runner_verbs.text(modules))
 
 
 def test_a_command_parses_no_runner_file_but_its_own(tmp_path, monkeypatch, calls):

@@ -11,7 +11,7 @@ from kvmha.jobs import fencing_ledger
 from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.readers.services import fenced
-from kvmha.stack.fencing import format_log as fencing_log
+from kvmha.stack.fencing.format_tools import events
 from kvmha.stack.pillar import load
 from tests.support.observed import observed
 
@@ -34,7 +34,7 @@ PACEMAKER_20 = (
 
 
 def test_devices_are_read_with_the_year_that_was():
-    done, failed = fencing_log.events(PACEMAKER_21.splitlines(), NOW)
+    done, failed = events(PACEMAKER_21.splitlines(), NOW)
     assert done == {
         "device": "fencing-sbd",
         "target": "ha-host2",
@@ -46,7 +46,7 @@ def test_devices_are_read_with_the_year_that_was():
 
 
 def test_older_words_are_read_too():
-    (event,) = fencing_log.events(PACEMAKER_20.splitlines(), NOW)
+    (event,) = events(PACEMAKER_20.splitlines(), NOW)
     assert (event["device"], event["target"], event["ok"]) == ("fencing-sbd", "ha-host2", True)
     assert event["time"] == datetime(2027, 1, 2, 1).timestamp()
 
@@ -65,7 +65,7 @@ def spec(example, changed):
 
 
 def test_each_device_has_its_own_proof(spec):
-    logged = tuple(fencing_log.events(PACEMAKER_21.splitlines(), NOW))
+    logged = tuple(events(PACEMAKER_21.splitlines(), NOW))
     event = {
         "target": "ha-host2",
         "status": "success",

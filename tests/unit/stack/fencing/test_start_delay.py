@@ -9,7 +9,7 @@ import pytest
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.fencing import start_delay
-from kvmha.stack.pacemaker import cluster_services
+from kvmha.stack.host import cluster_services
 from kvmha.stack.pillar.document import PLANNED, digest, own_document
 from tests.conftest import ROOT
 

@@ -11,7 +11,8 @@ from kvmha.core.plan import Action
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import merge as cib_merge
 from kvmha.stack.pillar import load
-from kvmha.stack.resources import desired, vm_monitor
+from kvmha.stack.resources import desired
+from kvmha.stack.resources.vms import monitor_params
 from kvmha.stack.vms import desired_monitor
 from kvmha.stack.vms.domain import desired as domain
 from tests.conftest import ROOT
@@ -90,4 +91,4 @@ def test_nothing_is_defined_that_is_not_used(case):
 @pytest.mark.parametrize(("given", "seconds"), [("1h", "3600"), ("0s", "0"), (None, None)])
 def test_the_agent_gets_a_reboot_timeout_only_from_the_pillar(spec, given, seconds):
     cluster = spec({"guest_agent": True} | ({"reboot_timeout": given} if given else {}))
-    assert vm_monitor.params(cluster, cluster.vms[0]).get("reboot_timeout") == seconds
+    assert monitor_params(cluster, cluster.vms[0]).get("reboot_timeout") == seconds

@@ -254,7 +254,7 @@ def test_problems_and_history_outlast_a_blackout_which_is_told_once(site, exampl
 @pytest.mark.parametrize("is_on_battery", [True, False])
 def test_a_shutdown_is_no_blackout(site, is_on_battery):
     for host in HOSTS if is_on_battery else ():
-        files.write(files.below(site.folder / host, watcher.system_poweroff.FLAG), "")
+        files.write(files.below(site.folder / host, watcher.poweroff_request.FLAG), "")
     site.status["options"]["stop_all_resources"] = not is_on_battery
     site.place("vm-web1")
     assert site.sent(300, 60) == []

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, printable
-from kvmha.core.disruption import Disruption
+from kvmha.core.change import Disruption
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused, texts
 from kvmha.jobs import attendant
 from kvmha.jobs.job import refuse

@@ -26,8 +26,7 @@ from kvmha.operations.deployment import cluster_wide
 from kvmha.operations.deployment.decisions import decisions
 from kvmha.operations.deployment.system_states import require_states
 from kvmha.operations.host.removal import on_master as removal
-from kvmha.stack.host import desired_restarts
-from kvmha.stack.host.desired_restarts import STOP
+from kvmha.stack.host.desired_restarts import COMMAND, STOP
 
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.
@@ -175,7 +174,7 @@ def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
         _add_journals(job, todo)
         outages, of_nodes = _stop(job, todo) if todo.disruption is STOP else ((), {})
     except KvmhaError as error:
-        command = desired_restarts.COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
+        command = COMMAND if todo.disruption is STOP else "salt-run kvmha.deploy"
         raise KvmhaError(
             f"{error}\nThe change is half done. Fix the cause, then: {command}"
         ) from None
@@ -256,7 +255,7 @@ def _record(job: Job) -> _Stop:
     path = shlex.quote(str(job.master.folder_of(job.cluster) / shutdown.CHANGING))
     hint = (
         "to stop everything and write the settings again: "
-        f"""echo '{{"began": {job.master.world.now():.0f}}}' > {path}; then {desired_restarts.COMMAND}"""
+        f"""echo '{{"began": {job.master.world.now():.0f}}}' > {path}; then {COMMAND}"""
     )
     return job.master.record(job.cluster, shutdown.CHANGING, _Stop, hint) or _Stop()
 

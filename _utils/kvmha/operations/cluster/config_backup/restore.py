@@ -21,18 +21,20 @@ from kvmha.core.typed_values import duration_of
 from kvmha.core.wait import eventually
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
-from kvmha.operations.cluster.config_backup import lvm, older_cib, sbd_disks
+from kvmha.operations.cluster.config_backup import lvm, older_cib
 from kvmha.operations.cluster.config_backup import objects as backup
 from kvmha.operations.cluster.config_backup.reading import NodeConfig, read
 from kvmha.stack.corosync import corosync, diff, started_with
 from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import format_conf as corosync_conf
-from kvmha.stack.fencing import desired_sbd
+from kvmha.stack.fencing import desired_sbd, setup
+from kvmha.stack.fencing.desired_disk_change import reaches
 from kvmha.stack.host import format_sysconfig as sysconfig
 from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.pacemaker.cib import versions
+from kvmha.stack.pacemaker.cib import settings, versions
+from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
 from kvmha.stack.resources.shorthands import owners
 from kvmha.stack.resources.transition import simulation, steering
 from kvmha.stack.resources.transition.impact import with_impact
@@ -248,13 +250,13 @@ def _refuse_lost_disks(text: str) -> None:
 
 def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> Proposal:
     root, marked = cib.parse(text), here.configuration(text)
-    saved = sbd_disks.with_present(here.spec, saved, root)
+    saved = with_present(here.spec, saved, root)
     _restore(marked, saved, only)
     changes = tuple(versions.diff(here.configuration(text), marked))
     if not changes:
         return Proposal(text)
     _refuse_outgrown(here.spec, changes)
-    sbd_disks.refuse_unwatched(here.spec, marked, root)
+    refuse_unwatched(here.spec, marked, root)
     if _is_erased(root):  # as after ``_clean_up``
         etree.strip_elements(root, "lrm_resource", "transient_attributes")
     base = xml_text.text_of(root)
@@ -305,3 +307,28 @@ def _clean_up(runner: Runner) -> str:
     left = {action.resource or action.source for action in pending}
     left |= {item["id"] for item in pacemaker.status(runner)["resources"] if item["failed"]}
     return f"Pacemaker is still stopping {', '.join(sorted(left))}" if left else ""
+
+
+def with_present(spec: ClusterSpec, saved: str, current: Any) -> str:
+    """Return the ``saved`` configuration with the disks in use, or the ``current`` CIB's bridge."""
+    former, bridge = xml_text.parse(saved, "cib"), setup.bridge_in(current)
+    present = {it.get("id"): setup.named_by(it) for it in setup.resources_in(current)}
+    for resource in setup.resources_in(former):
+        name, agent, named = resource.get("id"), resource.get("type"), setup.named_by(resource)
+        disks = bridge or setup.watched() or spec.fencing.disks
+        if not disks or named == present.get(name) or not (named or (bridge and name == SBD_ID)):
+            continue
+        old, new = setup.devices(named), setup.devices(disks)
+        # An erased CIB has lost its bridge, so the backup's may still be needed.
+        if old != new and (present or not reaches(old, new)):
+            value = ("," if agent == "fence_sbd" else ";").join(disks)
+            settings.put(resource, "instance_attributes", DISK_PARAMS[agent], value)
+    return xml_text.text_of(former)
+
+
+def refuse_unwatched(spec: ClusterSpec, restored: Any, current: Any) -> None:
+    """Raise Refused if an SBD resource would return to a cluster that has no SBD disks."""
+    has_disks = spec.fencing.disks or ("sbd" in spec.as_found and setup.watched())
+    if not has_disks and setup.resources_in(restored) and not setup.resources_in(current):
+        hint = "restore a later backup, or single objects: only=cib/ID"
+        raise Refused("the backup fences through SBD disks, but the pillar has none", hint=hint)

@@ -22,6 +22,7 @@ from kvmha.stack.fencing import desired_disk_change
 from kvmha.stack.fencing.desired_disk_change import Disks, Method, Setups, Way
 from kvmha.stack.fencing.device_test import HINT
 from kvmha.stack.host import desired_restarts
+from kvmha.stack.host.desired_restarts import COMMAND
 from kvmha.stack.resources.fencing import SBD_ID
 
 _BEGIN, _END = "fencing:sbd.begin", "fencing:sbd.end"
@@ -71,7 +72,7 @@ def plan_begin(master: Master, cluster: ClusterSpec, setups: Setups) -> Plan:
     if way.method is Method.NOTHING or _is_in_place(way, setups):
         return Plan()
     if way.method is Method.STOP:
-        raise Refused(f"the new SBD disks need a stop: {way.reason}", hint=desired_restarts.COMMAND)
+        raise Refused(f"the new SBD disks need a stop: {way.reason}", hint=COMMAND)
     if way.method is Method.REMOVE:
         return _step(_BEGIN, f"delete {SBD_ID}, since the pillar has no SBD disk")
     if out := ", ".join(master.run.out):
@@ -102,7 +103,7 @@ def _plan_end(master: Master, cluster: ClusterSpec, setups: Setups) -> Plan:
     if not (cluster.fencing.disks and (bridge := desired_disk_change.bridge_of(setups))):
         return Plan()
     if master.run.out or not desired_disk_change.is_complete(cluster, setups):
-        text = f"keep {_named(bridge)} connected until all nodes have restarted: {desired_restarts.COMMAND}"
+        text = f"keep {_named(bridge)} connected until all nodes have restarted: {COMMAND}"
         return Plan(notes=(text,))
     return _step(_END, f"fence through {_named(cluster.fencing.disks)}")
 
@@ -149,7 +150,7 @@ def _switch_masked(master: Master, nodes: Nodes, cluster: ClusterSpec, names: li
         done = switch_stopped(master, names)
         nodes.ask_each(names, on_node.release)
     except KvmhaError as error:
-        text = f"{error}\nThe change is half done. Fix the cause, then: {desired_restarts.COMMAND}"
+        text = f"{error}\nThe change is half done. Fix the cause, then: {COMMAND}"
         raise KvmhaError(text) from None
     files.remove(master.folder_of(cluster) / CHANGING)
     return done

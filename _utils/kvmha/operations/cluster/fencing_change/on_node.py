@@ -14,9 +14,9 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST
 from kvmha.stack.fencing import device_test, sbd, setup
 from kvmha.stack.fencing.desired_disk_change import SbdSetup
-from kvmha.stack.host import host
+from kvmha.stack.host import cluster_services, host
 from kvmha.stack.node_calls import NodeContext, acts, looks
-from kvmha.stack.pacemaker import cluster_services, pacemaker
+from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import settings, watchdog_wait
 from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
 from kvmha.stack.resources import system_apply as resources

@@ -22,12 +22,12 @@ from kvmha.stack.corosync import corosync
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.fencing import sbd
 from kvmha.stack.fencing.watchdog import nowayout
-from kvmha.stack.host import boot, runtime, services
+from kvmha.stack.host import boot, cluster_services, runtime, services
 from kvmha.stack.host import timer as host_timer
 from kvmha.stack.monitoring.desired import METRICS
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 from kvmha.stack.notifications import notifications
-from kvmha.stack.pacemaker import cluster_services, pacemaker
+from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib.address import address
 from kvmha.stack.resources.transition.transition import plain, transition

@@ -6,8 +6,7 @@ import re
 import struct
 import zlib
 
-from kvmha.core.errors import KvmhaError
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import KvmhaError, output_of
 
 _PNG = b"\x89PNG\r\n\x1a\n"
 

@@ -11,7 +11,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.model.cluster import ClusterSpec
+from kvmha.model.cluster import ClusterSpec, monitor_path
 from kvmha.model.vms import Vm
 from kvmha.operations.vm.rename.substitution import Substitution
 from kvmha.stack.host import host
@@ -68,7 +68,7 @@ def due(runner: Runner, spec: ClusterSpec, vm: Vm) -> Rename | None:
 def refuse_other_checks(spec: ClusterSpec, vm: Vm, old: str) -> None:
     """Raise Refused unless the pillar has the VM's deployed checks: their script is made anew."""
     before = replace(vm, name=old)
-    text = files.read(desired_monitor.path(spec, before))
+    text = files.read(monitor_path(spec, before))
     if text and not (vm.monitor and text == desired_monitor.script(spec, before)):
         hint = f"first deploy that change with name: {old}"
         raise Refused(f"the pillar also changes the monitor of {old}", hint=hint)
@@ -100,7 +100,7 @@ def move(spec: ClusterSpec, vm: Vm, rename: Rename) -> None:
         text = change.in_paths(text) if path.name == DISKS else change.in_domain(text, str(path))
         files.write(path, text, mode=stat.S_IMODE(path.stat().st_mode))
     if vm.monitor:
-        files.write(desired_monitor.path(spec, vm), desired_monitor.script(spec, vm), mode=0o755)
+        files.write(monitor_path(spec, vm), desired_monitor.script(spec, vm), mode=0o755)
     files.rename(home / f"{old}.xml", home / f"{new}.xml")
 
 

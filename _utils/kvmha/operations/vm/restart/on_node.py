@@ -29,7 +29,7 @@ from kvmha.stack.resources.transition import consequences, services, simulation,
 from kvmha.stack.resources.transition.consequences import Consequence
 from kvmha.stack.resources.transition.proposal import no_worse_than
 from kvmha.stack.resources.transition.transition import plain, transition
-from kvmha.stack.vms import lock, stop_time
+from kvmha.stack.vms import lock
 from kvmha.stack.vms.vm_power import cut_power
 
 
@@ -131,7 +131,7 @@ def longest(spec: ClusterSpec, todo: Plan) -> float:
     """Return the seconds that ``todo`` may take by the timeouts of its VMs, one after the other."""
     names = {name for change in todo.changes for name in change.hits}
     vms = [vm for vm in spec.vms if vm.name in names]
-    return sum(stop_time.of_vm(vm) + vm.start_timeout for vm in vms) / 1000
+    return sum(migration_time.to_stop(vm) + vm.start_timeout for vm in vms) / 1000
 
 
 def apply(

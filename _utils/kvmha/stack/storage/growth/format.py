@@ -7,7 +7,7 @@ import re
 import struct
 from dataclasses import dataclass
 
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 
 PVS = (
     *("pvs", "--reportformat", "json", "--units", "b", "--nosuffix", "--nolocking"),

@@ -8,8 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from kvmha.core.errors import KvmhaError
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import KvmhaError, output_of
 
 NEW = "kvmha_new"  # the tag of a volume that still shows what its extents carried before
 # One query for all; without locks, so that it answers where the locking daemon does not run.

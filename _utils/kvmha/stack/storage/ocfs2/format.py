@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 
 COMMANDS = "stats\nls /\nslotmap\n"
 _NO_STACK = "classic o2cb"

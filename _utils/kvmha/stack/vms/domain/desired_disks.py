@@ -81,7 +81,7 @@ class ObservedDisks:
 
     @property
     def lacks_seed(self) -> bool:
-        """Whether a seed has to be written. One that has left goes in ``system_seed``."""
+        """Whether a seed has to be written. One that has left goes in ``seeds``."""
         return self.wanted_seed not in ("", self.seed)
 
 

@@ -172,7 +172,7 @@ def _unplug(after: domain.Element, desired: domain.Element, take: _Take, loss: D
     leaving = merge.owned(after) - merge.owned(desired)
     for name, device in reversed(list(_hot_devices(after, desired))):
         is_needed = device.tag == "controller" and after.xpath("devices/disk/target[@bus='scsi']")
-        if name in leaving and _is_seed(device):  # system_seed takes it out, without permission
+        if name in leaving and _is_seed(device):  # seeds.py takes it out, without permission
             after.find("devices").remove(device)
         elif name in leaving and not is_needed:
             old = domain.describe(defaults.lasting(after), name)

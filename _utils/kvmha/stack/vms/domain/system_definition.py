@@ -13,7 +13,7 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.cluster import ClusterSpec, monitor_path, xml_path
 from kvmha.model.storage import Filesystem
 from kvmha.model.vms import Vm
 from kvmha.model.vms.disks import Disk
@@ -267,7 +267,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
         folder=Path(folder).is_dir(),
         xml=places.read_xml(xml_path(cluster, vm)),
         is_open=files.is_open(xml_path(cluster, vm)),
-        monitor=files.read(desired_monitor.path(cluster, vm)) if vm.monitor else None,
+        monitor=files.read(monitor_path(cluster, vm)) if vm.monitor else None,
         images={file: image for file, image in disk_images.items() if image is not None},
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
         disks=vm_disks.observe(runner, cluster, vm, seed_texts(minion, vm)),
@@ -341,9 +341,7 @@ def _write_vm(
     if inserts:
         vm_disks.note_install(cluster, vm, desired_disks.FINISHED)
     if desired_monitor.changes(cluster, vm, observed.monitor):
-        files.write(
-            desired_monitor.path(cluster, vm), desired_monitor.script(cluster, vm), mode=0o755
-        )
+        files.write(monitor_path(cluster, vm), desired_monitor.script(cluster, vm), mode=0o755)
     root = domain_format.parse(text)
     restarts = tpm_advice(cluster, vm, root, offers) if stored is None else []
     return desired_hardware.guessed(cluster, vm, root, offers) + advice + restarts

@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from kvmha.core import values
-from kvmha.core.program_output import output_of
+from kvmha.core.errors import output_of
 
 _VOLUME = re.compile(r"\s?(.+?)\s{2,}(/.*?)\s*\Z")
 

@@ -23,7 +23,7 @@ from kvmha.stack.storage import answers
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.libvirt import desired_selinux
 from kvmha.stack.vms.libvirt.desired import lockspace
-from kvmha.stack.vms.libvirt.desired_selinux import Types, Wrong
+from kvmha.stack.vms.libvirt.desired_selinux import HOW_TO, Types, Wrong
 
 ENFORCE = Path("/sys/fs/selinux/enforce")
 _TOOLS = "install policycoreutils, which brings SELinux's tools"
@@ -66,7 +66,7 @@ def apply_policy(runner: Runner, spec: ClusterSpec) -> None:
             files.write(f"{folder}/{name}.cil", text)
             former = [f"--remove={other}" for other in installed if other != name]
             argv = ["semodule", *former, f"--install={folder}/{name}.cil"]
-            runner.run(argv, timeout=900, hint=f"see {desired_selinux.HOW_TO}")
+            runner.run(argv, timeout=900, hint=f"see {HOW_TO}")
     for mount, wrong in _idle_points(spec, types).items():
         files.make_folder(mount)
         _correct(types, mount, wrong)
@@ -118,7 +118,7 @@ def migration_blockers(root: Element) -> Iterator[str]:
         if is_used and mounted["type"] == "gfs2" and not host.has_one_label(mount):
             yield (
                 f"its dynamic SELinux label would take its files in {mount} from it (hint: give it "
-                f"a static label and restart it, see {desired_selinux.HOW_TO}#live-migration-on-gfs2)"
+                f"a static label and restart it, see {HOW_TO}#live-migration-on-gfs2)"
             )
 
 
@@ -198,5 +198,5 @@ def _correct(types: Types, mount: str, wrong: list[Wrong]) -> None:
         except OSError as error:
             if error.errno != errno.ENOENT:
                 text = f"cannot label {item.path} as {item.wanted}: {error.strerror}"
-                hint = f"check that the filesystem has extended attributes; see {desired_selinux.HOW_TO}"
+                hint = f"check that the filesystem has extended attributes; see {HOW_TO}"
                 raise KvmhaError(text, hint=hint) from None

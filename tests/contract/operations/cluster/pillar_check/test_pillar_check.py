@@ -14,7 +14,7 @@ from salt.utils import dictupdate
 from salt.utils.yamlloader import SaltYamlSafeLoader
 
 from kvmha.model.json_schema import json_schema
-from kvmha.operations.cli.main import main
+from kvmha.operations.cli import main
 from kvmha.operations.cluster.pillar_check.pillar_check import check_files, text
 from kvmha.stack.pillar import load, merging
 from kvmha.stack.pillar.format_yaml import PillarLoader

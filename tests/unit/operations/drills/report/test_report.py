@@ -366,7 +366,8 @@ def test_who_has_no_drawsvg_is_told_how_to_get_it(monkeypatch):
 def test_words_and_junit_want_no_drawsvg():
     code = (
         "import sys; sys.modules['drawsvg'] = None\n"
-        "from kvmha.operations.drills import report; from kvmha.operations.drills.report import junit, text as words"
+        "from kvmha.operations.drills import report;"
+        "from kvmha.operations.drills.report import junit, text as words"
     )
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "_utils")}
     subprocess.run([sys.executable, "-c", code], env=environment, check=True)

@@ -11,7 +11,7 @@ import pytest
 from kvmha.core import files, xml_text
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
-from kvmha.model.cluster import xml_path
+from kvmha.model.cluster import monitor_path, xml_path
 from kvmha.operations.cluster.config_backup import restore
 from kvmha.operations.vm.rename import files as renames
 from kvmha.operations.vm.rename.substitution import Substitution
@@ -55,7 +55,7 @@ class Site:
         text = desired.desired_xml(*it, desired.Observed())
         files.write(xml_path(*it), text, mode=0o600)
         if it[1].monitor:
-            files.write(desired_monitor.path(*it), desired_monitor.script(*it))
+            files.write(monitor_path(*it), desired_monitor.script(*it))
 
     def plan(self, *vms):
         minion = vm_domain.Minion("ha-host1", str, str, str, lambda _: str)

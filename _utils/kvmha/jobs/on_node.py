@@ -1,11 +1,13 @@
-"""The node's side of the checks that all jobs share."""
+"""A node's part in every job: the shared checks, and the end of the master's log of commands."""
 
 from __future__ import annotations
 
 import re
 
 from kvmha.core.plan import Plan
-from kvmha.stack.node_calls import NodeContext, acts, looks
+from kvmha.stack.history.exchange import take_from_master
+from kvmha.stack.history.store import Batch, Store
+from kvmha.stack.node_calls import Minion, NodeContext, acts, lasts, looks
 from kvmha.stack.storage import marks
 
 _VOTES = re.compile(r"corosync\.conf:(nodelist\.node\[[^]]+\](\.quorum_votes)?|quorum\..+)")
@@ -22,3 +24,12 @@ def plan_votes(here: NodeContext) -> Plan:
     """Return the changes to nodes, votes and quorum that a deployment would make here."""
     changes = Plan.from_dict(here.minion.salt["corosync.plan"]()).changes
     return Plan(tuple(change for change in changes if _VOTES.fullmatch(change.address)))
+
+
+@lasts  # so the next command does not wait for it
+def receive(here: Minion, batch: Batch) -> bool:
+    """Add ``batch`` to this node's history; return False if it keeps none."""
+    store = Store.of_host()
+    if is_kept := store.folder.exists():
+        take_from_master(here.runner, store, batch)
+    return is_kept

@@ -1,7 +1,4 @@
-"""Which device fenced whom, from Pacemaker's log: its history does not tell the device.
-
-The line is ``log_async_result``'s in fenced_commands.c; until Pacemaker 2.0 it had other words.
-"""
+"""The lists of ``stonith_admin``, and Pacemaker's log, which alone names the device that fenced."""
 
 from __future__ import annotations
 
@@ -11,7 +8,9 @@ from datetime import datetime
 
 from kvmha.core.values import timestamp
 
+_DEVICE = re.compile(r"^[\s*]*([\w.:@-]+)\s*$", re.MULTILINE)
 _DAY = 86_400.0  # seconds
+# Of ``log_async_result`` in fenced_commands.c; until Pacemaker 2.0 it had other words.
 _LINE = re.compile(
     r"^(?P<day>\w{3} +\d+) (?P<clock>\d\d:\d\d:\d\d)\S* .*"
     r"Operation '(?P<action>off|reboot)' \[\d+\](?: \([^)]*\))? "
@@ -19,6 +18,11 @@ _LINE = re.compile(
     r"|for host '(?P<old_target>[^']+)' with device '(?P<old_device>[^']+)' returned:)"
     r" (?P<code>-?\d{1,10})"
 )
+
+
+def devices(text: str) -> list[str]:
+    """Return the names of the fencing devices; the sentence that counts them is left out."""
+    return _DEVICE.findall(text)
 
 
 def events(lines: Iterable[str], now: datetime) -> Iterator[dict[str, str | float | bool]]:

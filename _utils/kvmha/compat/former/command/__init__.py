@@ -1,0 +1,1 @@
+"""See ``kvmha.compat.former``."""
