@@ -50,7 +50,7 @@ def rules_page(rules: Iterable[Rule]) -> str:
     lines = [_GENERATED, _RULES]
     area = ""
     for rule in sorted(rules, key=lambda rule: rule.check.__module__):
-        home = rule.check.__module__.split(".")[1]
+        home = rule.check.__module__.split(".")[2]
         if home != area:
             area = home
             lines += [

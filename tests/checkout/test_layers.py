@@ -24,7 +24,7 @@ OUTSIDE = {
     *("salt", "libvirt", "time", "threading", "multiprocessing", "asyncio", "urllib", "http"),
     *("requests", "select", "signal", "pty"),
 }
-# In these folders, only ``system*.py`` may do that. In all others, the names of ROLES may not.
+# In these folders, only ``system_*.py`` and ``on_*.py`` may do that. Elsewhere, ROLES may not.
 DECIDING = """
     core model model/* stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
     stack/resources stack/resources/agents stack/resources/rules
@@ -94,7 +94,7 @@ def name_of(path: Path) -> str:
 
 def is_system(path: Path) -> bool:
     is_of_core = path.parent == LIBRARY / "core" and path.stem in CORE_SYSTEM
-    return is_of_core or path.stem.startswith("system_")
+    return is_of_core or path.stem.startswith(("system_", "on_master", "on_node"))
 
 
 @functools.cache

@@ -36,6 +36,9 @@ EXCEPTIONS = {
         "draft.unlink": "the draft that this process has made",
         "path.mkdir": "below the master's configuration",
     },
+    "_utils/kvmha/operations/cli/__init__.py": {
+        "os.open(os.devnull, os.O_WRONLY)": "stores nothing"
+    },
     "_utils/kvmha/stack/vms/tasks/child.py": {"os.open(os.devnull, os.O_RDWR)": "stores nothing"},
     "_utils/kvmha/stack/vms/guard/sandbox.py": {
         "folder.mkdir": "a mount point in a tmpfs that no other process sees",

@@ -11,7 +11,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.deployment import cluster_wide
 from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import diff, format_conf
-from kvmha.stack.host import desired_restarts
+from kvmha.stack.services import desired_restarts
 
 _RING = ("totem.cluster_name", "totem.transport", "totem.crypto_cipher", "totem.crypto_hash")
 _CONFS: dict[int, tuple[ClusterSpec, str]] = {}

@@ -18,11 +18,11 @@ from kvmha.stack.fencing import desired_sbd
 from kvmha.stack.fencing import sbd as fencing_sbd
 from kvmha.stack.fencing import setup as fencing_setup
 from kvmha.stack.fencing.desired_disk_change import SbdSetup
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker.cib import merge
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.resources import desired
+from kvmha.stack.services import desired_restarts
 from tests.simulated import cib_tools, sbd_model
 from tests.simulated.simulated_node import Answer, Node, state_result
 

@@ -36,13 +36,13 @@ from kvmha.operations.deployment import cluster_wide, survey
 from kvmha.operations.host.patch.on_node import Updated
 from kvmha.operations.host.removal.on_node import Departure
 from kvmha.stack.corosync import node_key
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.migration.offers import Offer
 from kvmha.stack.pacemaker import archive
 from kvmha.stack.pacemaker.cib import document
 from kvmha.stack.pacemaker.transitions import Transition
 from kvmha.stack.pillar import load_own
 from kvmha.stack.resources.system_standby import without_node
+from kvmha.stack.services import desired_restarts
 from kvmha.stack.stages.stages import steps
 from kvmha.stack.stages.steps import Step
 from tests.simulated import cib_tools

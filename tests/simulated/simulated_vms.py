@@ -141,7 +141,7 @@ class NodeWithVms(Node):
             self.cluster.files[:] = [it.replace(job.old, job.new) for it in self.cluster.files]
 
         with (
-            patch.multiple(renames.rename_files, due=due, move=move, write=lambda _: None),
+            patch.multiple(renames.files, due=due, move=move, write=lambda _: None),
             patch.object(renames.lock, "vm_lock", lambda *_: nullcontext()),
             patch.object(renames.Libvirt, "is_active", lambda _, vm: vm in self.host.domains),
         ):

@@ -8,7 +8,7 @@ from tests.simulated.simulated_node import Node, state_result
 
 def test_a_change_of_the_nodes_is_reported_under_their_names(site_with, changed) -> None:
     site = site_with()
-    edits = {"corosync.crypto_cipher": "aes128", "stack.corosync.corosync.priority": "max"}
+    edits = {"corosync.crypto_cipher": "aes128", "corosync.system.priority": "max"}
     site.document = changed(site.document, edits)
     lines = site.type("deploy allow=cluster_stop").answer["changed"]
     places = {line.partition(": ")[0] for line in lines if "system.priority" in line}

@@ -48,7 +48,7 @@ def patch(site, changed):
 
 
 def rolling_restart(site, changed):
-    site.document = changed(site.document, {"stack.corosync.corosync.priority": "max"})
+    site.document = changed(site.document, {"corosync.system.priority": "max"})
     return "deploy allow=cluster_stop"
 
 

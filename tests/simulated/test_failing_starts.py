@@ -49,7 +49,7 @@ def host_of(site):
         ("patch confirm=alpha allow=resource_restart", {}),
         ("prove_failover confirm=alpha", {"validate.vm": "web1"}),
         ("deploy allow=cluster_stop", {"corosync.crypto_cipher": "aes128"}),
-        ("deploy allow=cluster_stop", {"stack.corosync.corosync.priority": "max"}),
+        ("deploy allow=cluster_stop", {"corosync.system.priority": "max"}),
     ],
 )
 def test_the_vm_keeps_running(site_with, changed, command, edit):
@@ -81,7 +81,7 @@ def test_a_deployment_restarts_it_only_with_new_xml(site_with, monkeypatch, is_r
 @pytest.mark.parametrize("command", ["patch confirm=alpha", "deploy"])
 def test_a_pinned_vm_keeps_running_too(site_with, changed, command):
     site = site_with({"vms[0].pinned_to": "ha-host2", "vms[0].prefer": []})
-    site.document = changed(site.document, {"stack.corosync.corosync.priority": "max"})
+    site.document = changed(site.document, {"corosync.system.priority": "max"})
     site.fault("updates", "ha-host2", "kernel")
     assert REASON in str(site.type(f"{command} allow=cluster_stop"))
     assert not site.cluster.stopped

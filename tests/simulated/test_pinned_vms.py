@@ -56,7 +56,7 @@ def test_previews_name_its_outage(site_with, changed):
     site.fault("updates", "ha-host2", "kernel")
     assert "for ha-host2: web1 is pinned" in str(site.type("patch test=True"))
     assert "failover:db1" in str(site.type("prove_failover test=True"))
-    site.document = changed(site.document, {"stack.corosync.corosync.priority": "max"})
+    site.document = changed(site.document, {"corosync.system.priority": "max"})
     assert "until the node is back: web1" in str(site.type("plan allow=cluster_stop"))
 
 

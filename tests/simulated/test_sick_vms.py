@@ -17,7 +17,7 @@ DEPLOY = "deploy allow=cluster_stop"
 NEW_VM = {"name": "app1", "type": "qemu", "memory": "32MiB", "migrate": False}
 NEW_VM["disks"] = [{"file": "disk0.raw", "size": "1MiB"}]
 ROLLING, CLUSTER_WIDE = (
-    {"stack.corosync.corosync.priority": "max"},
+    {"corosync.system.priority": "max"},
     {"corosync.crypto_cipher": "aes128"},
 )
 # Changes of the pillar, and commands.

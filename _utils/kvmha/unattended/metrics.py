@@ -24,12 +24,12 @@ from kvmha.stack.corosync import corosync
 from kvmha.stack.corosync import running as corosync_running
 from kvmha.stack.fencing import sbd
 from kvmha.stack.host import timer
-from kvmha.stack.host.restarts import outstanding
 from kvmha.stack.monitoring import desired
 from kvmha.stack.notifications.outbox import delays
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import merge as cib_merge
 from kvmha.stack.resources import desired as resources_desired
+from kvmha.stack.services.restarts import outstanding
 from kvmha.stack.storage import health as storage
 from kvmha.stack.storage import marks
 from kvmha.stack.vms import backup_state

@@ -17,7 +17,7 @@ from kvmha.model.schema.fields import field, optional_field, reloadable_field
 
 @vocabulary(frozen=True)
 class System:
-    """``stack.corosync.corosync``: process options of the daemon."""
+    """``corosync.system``: process options of the daemon."""
 
     qb_ipc_type: str | None = optional_field(
         "text", "IPC mechanism for clients.", "native", choices=("native", "shm", "socket")

@@ -11,7 +11,7 @@ from enum import Enum
 from typing import Any, TypeVar
 
 from kvmha.core.unknown import Unknown
-from kvmha.stack.host.format_uplinks import LinkFault
+from kvmha.stack.host.link_faults import LinkFault
 from kvmha.stack.notifications.format_message import Delay
 from kvmha.stack.pacemaker.cib.room import Room
 from kvmha.stack.pacemaker.transitions import Transition

@@ -16,7 +16,7 @@ from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Line, brief
-from kvmha.stack.host.format_uplinks import WATCH
+from kvmha.stack.host.link_faults import WATCH
 from kvmha.stack.pacemaker.cib.document import UPLINK
 from kvmha.stack.pacemaker.cib.thresholds import THRESHOLD
 from kvmha.stack.resources.retry import RETRY

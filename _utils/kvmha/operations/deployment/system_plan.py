@@ -54,7 +54,7 @@ from kvmha.operations.vm.migration import on_master as migration
 from kvmha.operations.vm.migration.moves import moves
 from kvmha.operations.vm.migration.starts import failing_restarts
 from kvmha.stack.corosync.warnings import single_link
-from kvmha.stack.host.desired_restarts import node_of
+from kvmha.stack.services.desired_restarts import node_of
 from kvmha.stack.stages.node_steps import DOMAIN, MEMORY
 from kvmha.stack.stages.stages import RESTART, rows, steps
 from kvmha.stack.stages.steps import MasterStep, NodeSls, Step

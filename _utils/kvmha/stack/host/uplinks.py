@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.stack.host.format_uplinks import LinkFault, faults
+from kvmha.stack.host.link_faults import LinkFault, faults
 
 _CURRENT = 60.0  # seconds after a monitor
 

@@ -14,11 +14,10 @@ from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.plan import Change
 from kvmha.model.cib import Cib
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.host.format_uplinks import CLONE
+from kvmha.stack.host.link_faults import CLONE
 from kvmha.stack.pacemaker.cib.address import address
 from kvmha.stack.pacemaker.cib.document import UPLINK, DesiredCib, Former
-from kvmha.stack.pacemaker.cib.ids import repeated
-from kvmha.stack.pacemaker.cib.nodes import with_ids
+from kvmha.stack.pacemaker.cib.ids import repeated, with_ids
 from kvmha.stack.pacemaker.cib.types import Exact, Types
 from kvmha.stack.pacemaker.desired_xml import encode
 from kvmha.stack.resources import fencing, placement, retry, tiers, vms

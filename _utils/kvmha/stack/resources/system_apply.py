@@ -14,8 +14,8 @@ from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker import archive, desired_xml, live_cib
 from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import ids
 from kvmha.stack.pacemaker.cib import merge as cib_merge
-from kvmha.stack.pacemaker.cib import nodes as cib_nodes
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE, query, require_cib
 from kvmha.stack.resources import shortage
@@ -196,7 +196,7 @@ class _Edit:
             refuse_second(base or "", edited.text)
             root = cib.view(edited.text)
             problems, notes = self.desired.types.check(root, plan.changes)
-            problems += tuple(cib_nodes.problems(cib.view(base), root)) if base else ()
+            problems += tuple(ids.problems(cib.view(base), root)) if base else ()
             if problems:
                 raise InvalidInput("pillar kvmha:cib", problems)
             plan = plan.noted(*notes)

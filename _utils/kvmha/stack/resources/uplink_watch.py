@@ -21,7 +21,7 @@ from kvmha.model.schema.xml_fields import scalar_text
 from kvmha.model.vms import Vm
 from kvmha.model.vms.networks import BRIDGE, DIRECT
 from kvmha.stack.agents.state import HAS_UPLINK
-from kvmha.stack.host.format_uplinks import WATCH
+from kvmha.stack.host.link_faults import WATCH
 from kvmha.stack.pacemaker.cib.document import UPLINK
 from kvmha.stack.resources.agents.uplink_watch import AGENT
 from kvmha.stack.resources.parts import clone, op, values

@@ -8,7 +8,7 @@ from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.stack.agents.state import UPLINK_REPORT
-from kvmha.stack.host.format_uplinks import CLONE, LinkFault, faults
+from kvmha.stack.host.link_faults import CLONE, LinkFault, faults
 from kvmha.stack.host.uplinks import reported
 from kvmha.stack.notifications.condition import Condition
 

@@ -14,8 +14,8 @@ from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import format_cmap as corosync_cmap
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.corosync.keys import options
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.pillar import load_part
+from kvmha.stack.services import desired_restarts
 
 BASE = {
     "transport": "knet",

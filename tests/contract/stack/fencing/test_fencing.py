@@ -93,7 +93,7 @@ def test_sbd_without_its_disks_is_a_problem_though_its_resource_answers(spec, mo
         "devices": {"fencing-sbd": ""},
         "nodes": {"ha-host1": ["fencing-sbd"]},
     }
-    monkeypatch.setattr(fencing.fencers, "answers", lambda *_: answers)
+    monkeypatch.setattr(fencing.fencer, "answers", lambda *_: answers)
     (problem,) = fencing.status(Runner(), spec)["problems"]
     assert problem.startswith(f"SBD cannot fence: cannot read {spec.fencing.disks[0]}")
 

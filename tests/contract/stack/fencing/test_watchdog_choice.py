@@ -9,12 +9,11 @@ import pytest
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
-from kvmha.operations.host.rolling_restart import on_node as rolling_restart
 from kvmha.stack.fencing import desired_sbd, sbd, watchdog, watchdog_reset
 from kvmha.stack.fencing.desired_watchdog import RULE_FILE
 from kvmha.stack.host import format_sysconfig as sysconfig
-from kvmha.stack.host.restarts import outstanding
 from kvmha.stack.pillar import load
+from kvmha.stack.services.restarts import outstanding
 from tests.contract.stack.fencing.test_sbd_node import CONFIG, Node
 
 LINK = "/dev/watchdog-by-driver/hpwdt"
@@ -127,9 +126,7 @@ def test_a_running_node_needs_a_restart_only_if_it_feeds_another_watchdog(
     server.boot(*order)
     server.active = "active"
     assert server.deploy(spec).disruption is Disruption.NONE
-    monkeypatch.setattr(
-        rolling_restart.started_with, "variables", lambda _: desired_sbd.settings(spec)
-    )
+    monkeypatch.setattr(restarts.started_with, "variables", lambda _: desired_sbd.settings(spec))
     changes = outstanding(server, spec, tmp_path)
     assert [(change.old, change.new) for change in changes] == [("/dev/watchdog", LINK)] * restarts
 

@@ -9,9 +9,9 @@ import pytest
 from kvmha.core.runner import Runner
 from kvmha.stack.fencing import desired_sbd as sbd
 from kvmha.stack.fencing import watchdog_wait
-from kvmha.stack.host.restarts import outstanding
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load
+from kvmha.stack.services.restarts import outstanding
 from tests.support.real.cluster_of_one import CIB, Inside, started
 
 # All that Pacemaker asks of sbd: a process of that name, which it can see, and its setting.

@@ -1,4 +1,4 @@
 changed: {"vms[0].pinned_to": ha-host2, "vms[0].prefer": []}
 steps:
-  - pillar: {stack.corosync.corosync.priority: max}
+  - pillar: {corosync.system.priority: max}
   - run: deploy allow=cluster_stop

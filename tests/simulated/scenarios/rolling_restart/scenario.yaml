@@ -1,4 +1,4 @@
 # corosync reads this option only at its start, and nodes may differ in it.
 steps:
-  - pillar: {stack.corosync.corosync.priority: max}
+  - pillar: {corosync.system.priority: max}
   - run: deploy allow=cluster_stop

@@ -6,9 +6,9 @@ steps:
   - run: maintenance ha-host3 confirm=ha-host3 allow=resource_restart
   - run: patch confirm=alpha allow=resource_restart
   - run: stop confirm=alpha
-  - pillar: {stack.corosync.corosync.priority: max}
+  - pillar: {corosync.system.priority: max}
   - run: deploy allow=cluster_stop
   - pillar: {corosync.crypto_cipher: aes128}
   - run: deploy allow=cluster_stop
-  - pillar: {stack.corosync.corosync.priority: null, corosync.crypto_cipher: null, "nodes[2]": null}
+  - pillar: {corosync.system.priority: null, corosync.crypto_cipher: null, "nodes[2]": null}
   - run: deploy allow=cluster_stop

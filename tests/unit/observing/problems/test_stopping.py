@@ -9,7 +9,7 @@ from kvmha.observing.problems.stopping import resets
 from kvmha.operations.host.removal import on_node as removal
 from kvmha.operations.host.rolling_restart import on_node as rolling_restart
 from kvmha.stack.fencing.desired_watchdog import reset
-from kvmha.stack.host import cluster_services
+from kvmha.stack.services import cluster_services
 from tests.support.observed import observed
 
 

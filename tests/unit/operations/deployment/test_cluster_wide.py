@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.operations.deployment import cluster_wide
 from kvmha.stack.corosync import format_cmap, format_conf
-from kvmha.stack.host import desired_restarts
+from kvmha.stack.services import desired_restarts
 
 RUNNING = format_cmap.parse("totem.crypto_hash (str) = sha1\n")
 

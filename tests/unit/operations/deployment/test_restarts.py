@@ -10,8 +10,8 @@ from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import format_cmap as corosync_cmap
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.fencing import desired_sbd as sbd
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.pillar import load
+from kvmha.stack.services import desired_restarts
 
 # What corosync-cmapctl 3.1.7 prints of a node of three.
 CMAP = """\

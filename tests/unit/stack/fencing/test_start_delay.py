@@ -9,8 +9,8 @@ import pytest
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.fencing import start_delay
-from kvmha.stack.host import cluster_services
 from kvmha.stack.pillar.document import PLANNED, digest, own_document
+from kvmha.stack.services import cluster_services
 from tests.conftest import ROOT
 
 START = Plan((Change(Action.RUN, "service:pacemaker.start", "inactive", "start"),))

@@ -26,7 +26,7 @@ from kvmha.operations.deployment import cluster_wide
 from kvmha.operations.deployment.decisions import decisions
 from kvmha.operations.deployment.system_states import require_states
 from kvmha.operations.host.removal import on_master as removal
-from kvmha.stack.host.desired_restarts import COMMAND, STOP
+from kvmha.stack.services.desired_restarts import COMMAND, STOP
 
 _TIMES = "outages.json"
 # Seconds as measured in the lab, until a cluster has its own figure.

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.seal import Keys
-from kvmha.operations.cluster.config_backup import history as config_backup_history
+from kvmha.operations.cluster.config_backup import reading
 from kvmha.operations.cluster.config_backup import restore as config_backup_restore
 from kvmha.operations.cluster.config_backup.reading import NodeConfig, collect, read
 from kvmha.stack.corosync.corosync import AUTHKEY
@@ -47,7 +47,7 @@ def restore(here: NodeContext, sealed: str, expect: str | None) -> Plan:
 @looks
 def history(here: NodeContext, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
     """Return the epoch time and the author of the last change at ``addresses``, if known."""
-    return config_backup_history.history(_config(here), addresses)
+    return reading.history(_config(here), addresses)
 
 
 def _config(here: NodeContext) -> NodeConfig:

@@ -1,8 +1,10 @@
-"""Read the cluster's configuration on this node."""
+"""Read the cluster's configuration on this node, and who has last changed a value."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -16,12 +18,17 @@ from kvmha.operations.cluster.config_backup import lvm
 from kvmha.stack.corosync import corosync
 from kvmha.stack.fencing import sbd
 from kvmha.stack.host import host
-from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker import archive, pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.storage.ocfs2 import desired_o2cb
 from kvmha.stack.vms.domain.desired_disks import RECORD
 
 _SECONDS = 30.0
+_FILES = {
+    "corosync.conf:": corosync.CONF,
+    "corosync:authkey": corosync.AUTHKEY,
+    "hosts:": Path(host.HOSTS),
+}
 
 
 @dataclass(frozen=True)
@@ -102,3 +109,20 @@ def _sbd_header(disk: str) -> str | None:
     if header is None:
         return None
     return f"uuid: {header.uuid}\ntimeouts: {header.timeouts}\nslots: {' '.join(slots)}\n"
+
+
+def history(here: NodeConfig, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
+    """Return time and author for those of a plan's ``addresses`` of which they are known.
+
+    Pacemaker records user, program and node. Of a file only the time of its last write is known.
+    """
+    known = archive.authors([address for address in addresses if address.startswith("cib:")])
+    paths = _FILES | {f"sysconfig:{here.sbd_config}:": Path(here.sbd_config)}
+    paths |= {
+        re.sub("^domain/(.*)", r"domain:\1:", name): path for name, path in here.paths.items()
+    }
+    for address in addresses:
+        for path in (path for prefix, path in paths.items() if address.startswith(prefix)):
+            with suppress(OSError):
+                known[address] = (path.stat().st_ctime, f"someone who wrote {path}")
+    return known

@@ -21,9 +21,9 @@ from kvmha.operations.host.maintenance import on_node as maintenance_node
 from kvmha.stack.fencing import desired_disk_change
 from kvmha.stack.fencing.desired_disk_change import Disks, Method, Setups, Way
 from kvmha.stack.fencing.device_test import HINT
-from kvmha.stack.host import desired_restarts
-from kvmha.stack.host.desired_restarts import COMMAND
 from kvmha.stack.resources.fencing import SBD_ID
+from kvmha.stack.services import desired_restarts
+from kvmha.stack.services.desired_restarts import COMMAND
 
 _BEGIN, _END = "fencing:sbd.begin", "fencing:sbd.end"
 

@@ -14,7 +14,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST
 from kvmha.stack.fencing import device_test, sbd, setup
 from kvmha.stack.fencing.desired_disk_change import SbdSetup
-from kvmha.stack.host import cluster_services, host
+from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import settings, watchdog_wait
@@ -22,6 +22,7 @@ from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
 from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
 from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.services import cluster_services
 
 _PROPERTIES = "cluster_property_set"
 

@@ -20,7 +20,7 @@ from kvmha.operations.cluster.key_rotation import on_node
 from kvmha.operations.deployment import system_survey
 from kvmha.operations.deployment.cluster_wide import SWITCH
 from kvmha.stack.corosync import node_key
-from kvmha.stack.host import desired_restarts
+from kvmha.stack.services import desired_restarts
 
 # Each node drops the old key when its own message comes back, without waiting for the others
 # (message_handler_req_exec_cfg_reconfig_crypto in cfg.c). See ADR 35.

@@ -30,7 +30,7 @@ from kvmha.operations.cluster.shutdown.on_node import plan_stop_all, stop_all, s
 from kvmha.operations.host.maintenance import on_node as maintenance_node
 from kvmha.operations.host.maintenance.on_master import busy_vms, end_command, is_held
 from kvmha.operations.vm.tasks.on_node import vacate
-from kvmha.stack.host import desired_restarts
+from kvmha.stack.services import desired_restarts
 
 CHANGING = "stop.json"  # the record of a deployment's stop, on the master
 ABSENT = "stopped-without.json"

@@ -33,8 +33,8 @@ from kvmha.operations.deployment.system_states import require_states
 from kvmha.operations.host.maintenance import on_node
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.tasks.on_node import make_way, vacate
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.host.desired_runtime import UPKEEP
+from kvmha.stack.services import desired_restarts
 from kvmha.stack.stages.stages import before_start, steps
 from kvmha.stack.vms.tasks.record import cancellation, gives_way, is_task
 

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 from kvmha.core.plan import Plan
 from kvmha.stack.fencing.start_delay import start_delay
-from kvmha.stack.host import cluster_services
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.resources import system_room
 from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.services import cluster_services
 
 
 @looks

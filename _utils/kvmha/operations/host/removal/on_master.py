@@ -32,8 +32,8 @@ from kvmha.operations.host.removal.on_node import Departure, depart, former_ids,
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.tasks.on_node import listed
 from kvmha.stack.fencing.desired_watchdog import reset
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.pillar.warnings import implied_pins
+from kvmha.stack.services import desired_restarts
 from kvmha.stack.vms.tasks.record import RUNNING, busy, is_blocking
 
 _RETIRED = "retired_ids.json"

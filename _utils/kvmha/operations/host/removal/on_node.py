@@ -22,7 +22,7 @@ from kvmha.stack.corosync import corosync
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.fencing import sbd
 from kvmha.stack.fencing.watchdog import nowayout
-from kvmha.stack.host import boot, cluster_services, runtime, services
+from kvmha.stack.host import boot, runtime, services
 from kvmha.stack.host import timer as host_timer
 from kvmha.stack.monitoring.desired import METRICS
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
@@ -31,6 +31,7 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib.address import address
 from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.services import cluster_services
 from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR
 from kvmha.stack.vm_backup.desired import TIMER as BACKUPS
 from kvmha.stack.vms.libvirt import desired_migration

@@ -27,7 +27,7 @@ from kvmha.operations.host.rolling_restart import on_node
 from kvmha.operations.vm.migration.moves import moves
 from kvmha.operations.vm.migration.on_master import check_moves
 from kvmha.operations.vm.migration.starts import failing_returns
-from kvmha.stack.host import desired_restarts
+from kvmha.stack.services import desired_restarts
 
 _NEEDS = gates.gate("vms").needs
 

@@ -9,13 +9,13 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync import corosync
-from kvmha.stack.host import desired_restarts
-from kvmha.stack.host.cluster_services import refuse_reset, wait_online
-from kvmha.stack.host.restarts import outstanding
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import migration_time
 from kvmha.stack.resources.system_standby import without_node
+from kvmha.stack.services import desired_restarts
+from kvmha.stack.services.cluster_services import refuse_reset, wait_online
+from kvmha.stack.services.restarts import outstanding
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 

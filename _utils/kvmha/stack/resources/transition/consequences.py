@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption
-from kvmha.stack.host import format_uplinks
+from kvmha.stack.host import link_faults
 from kvmha.stack.pacemaker.cib.about import object_id
 from kvmha.stack.pacemaker.format_crm_simulate import Action
 from kvmha.stack.resources.retry import RETRY
@@ -66,7 +66,7 @@ class Consequence:
 
 def _is_harmless(action: Action) -> bool:
     """Return True for the restart of a fencing resource or of the watch; a stop is not harmless."""
-    if action.resource == format_uplinks.WATCH:  # it stops when no VM has an uplink any more
+    if action.resource == link_faults.WATCH:  # it stops when no VM has an uplink any more
         return True
     return (action.fencer or action.resource in (WATCH, RETRY)) and bool(action.target)
 

@@ -367,7 +367,9 @@ def test_a_revert_or_restore_that_would_not_start_needs_a_stopped_vm(site, tmp_p
     check(restore.stop, "plan", lambda: restore.preview(site.here(), Request("app1")).plan)
     snapshots.create(site.here(), "app1", "old")
     site.spoil("<boot dev=.hd./>", "")
-    check(snapshots.power, "plan_stop", lambda: snapshots.plan_revert(site.here(), "app1", "old"))
+    check(
+        snapshots.vm_power, "plan_stop", lambda: snapshots.plan_revert(site.here(), "app1", "old")
+    )
 
 
 def test_the_status_names_a_vm_that_no_other_host_could_start(site):

@@ -8,9 +8,9 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.operations.host.rolling_restart import on_master as restart
 from kvmha.stack.fencing import desired_sbd as sbd
-from kvmha.stack.host import desired_restarts
 from kvmha.stack.pacemaker.cib.watchdog_wait import NAME
 from kvmha.stack.pillar import load
+from kvmha.stack.services import desired_restarts
 from tests.support.standin_minions import StandinMinions
 
 

@@ -13,7 +13,7 @@ from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.fencing import watchdog
 from kvmha.stack.fencing.desired_sbd import WATCHDOG
-from kvmha.stack.host import desired_restarts
+from kvmha.stack.services import desired_restarts
 
 
 def outstanding(runner: Runner, spec: ClusterSpec, root: Path = Path("/")) -> tuple[Change, ...]:
