@@ -104,3 +104,15 @@ def test_storage_that_hangs_or_is_unmounted_holds_up_no_look_and_ends_nothing(si
     monkeypatch.setattr(host, "mounts", dict)
     back.set()
     assert site.told(4) == []
+
+
+def test_a_problem_that_release_1_1_has_saved_stays_open_while_it_is_unknown(site, monkeypatch):
+    site.record(["vm1"], error="the NAS is full")
+    assert len(site.told(2)) == 1
+    for node in HOSTS:
+        path = files.below(site.folder / node, watcher.STATE)
+        assert '"backups.of_histories"' in (saved := files.read(path))
+        files.write(path, saved.replace('"backups.of_', '"kvmha.notifications.system_backups.of_'))
+        site.restart(node)
+    monkeypatch.setattr(host, "mounts", dict)
+    assert site.told(12) == []
