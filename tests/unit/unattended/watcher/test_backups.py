@@ -111,7 +111,8 @@ def test_a_problem_that_release_1_1_has_saved_stays_open_while_it_is_unknown(sit
     assert len(site.told(2)) == 1
     for node in HOSTS:
         path = files.below(site.folder / node, watcher.STATE)
-        assert '"backups.of_histories"' in (saved := files.read(path))
+        saved = files.read(path)
+        assert '"backups.of_histories"' in saved
         files.write(path, saved.replace('"backups.of_', '"kvmha.notifications.system_backups.of_'))
         site.restart(node)
     monkeypatch.setattr(host, "mounts", dict)
