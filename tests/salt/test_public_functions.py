@@ -108,11 +108,11 @@ def functions() -> tuple[Function, ...]:
     adapters = [
         it
         for path in ROOT.glob("_modules/*.py")
-        for it in ROOT.glob(f"_utils/kvmha/compat/system_{path.name}")
+        for it in ROOT.glob(f"_utils/kvmha/compat/{path.name}")
     ]
     for path in sorted([*ROOT.glob("_modules/*.py"), *ROOT.glob("_runners/*.py"), *adapters]):
         is_runner = path.parent.name == "_runners"
-        module = f"{RUNNER}kvmha" if is_runner else path.stem.removeprefix("system_")
+        module = f"{RUNNER}kvmha" if is_runner else path.stem
         for node in ast.parse(path.read_text(encoding="utf-8")).body:
             if isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
                 arguments = tuple(a.arg for a in [*node.args.args, *node.args.kwonlyargs])

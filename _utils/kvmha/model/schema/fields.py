@@ -160,7 +160,7 @@ def reloadable_field(kind: str, doc: str, example: Any = None, **rest: Any) -> A
 
 
 def allow(doc: str) -> Any:
-    """Return a field that names a level of disruption, as ``core.disruption`` has them."""
+    """Return a field that names a level of disruption, as ``core.change`` has them."""
     return field("text", doc, default="none", choices=LEVELS, example="resource_restart")
 
 

@@ -92,7 +92,7 @@ def resolve(step: Step, spec: ClusterSpec, snapshot: Snapshot) -> Action:
 
 
 def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:
-    """Return the name of the node that ``text`` says (see ``drills.schema.selector``)."""
+    """Return the name of the node that ``text`` says (see ``model.drills.selector``)."""
     selection, names = selector(text), [node.name for node in spec.nodes]
     if selection.kind == "dc":
         match = next((part.dc for part in snapshot.partitions if part.quorate and part.dc), "")
