@@ -6,6 +6,7 @@ import pytest
 
 from kvmha.core.errors import InvalidInput
 from kvmha.stack.corosync import format_conf as corosync_conf
+from tests.conftest import ROOT
 
 
 def test_repeated_sections_and_comments_survive_a_round_trip():
@@ -19,7 +20,7 @@ def test_repeated_sections_and_comments_survive_a_round_trip():
 
 
 def test_every_value_has_an_address():
-    text = (CASES[0].parent / "foreign_keys_stay" / "observed.conf").read_text()
+    text = (ROOT / "tests/cases/corosync/foreign_keys_stay/observed.conf").read_text()
     flat = corosync_conf.flatten(corosync_conf.parse(text))
     assert flat["nodelist.node[ha-host2].ring0_addr"] == "192.168.56.102"
     assert flat["totem.interface[1].knet_link_priority"] == "1"
