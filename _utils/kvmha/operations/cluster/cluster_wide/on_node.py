@@ -23,13 +23,14 @@ from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.disks import blockdev
 from kvmha.stack.fencing import desired_sbd, sbd
 from kvmha.stack.fencing.setup import watched
-from kvmha.stack.host import desired_restarts, host, kernel, services
-from kvmha.stack.host.desired_restarts import STOP
+from kvmha.stack.host import host, kernel, services
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import settings
 from kvmha.stack.resources.transition.transition import plain, transition
+from kvmha.stack.services import desired_restarts
+from kvmha.stack.services.desired_restarts import STOP
 from kvmha.stack.storage import lockspaces
 from kvmha.stack.storage.gfs2 import desired as gfs2_desired
 from kvmha.stack.storage.gfs2 import gfs2
