@@ -24,6 +24,16 @@ _CHECK = (
     "Check a pillar, and show what follows from it. Changes nothing.\n"
     "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
 )
+_OF_OTHER_TOOLS = {
+    **dict.fromkeys(("create", "add"), "add the VM to the pillar: docs/how-to/add-vm.md"),
+    **dict.fromkeys(("delete", "destroy", "remove"), "see docs/how-to/vms.md#delete-a-vm"),
+    **dict.fromkeys(("pause", "suspend"), "see docs/how-to/vms.md#pause-a-vm"),
+    "list": "kvmha vms",
+    "migrate": "kvmha move-vm --help",
+    "reboot": "kvmha restart-vm --help",
+    "resume": "kvmha start-vm --help",
+    "shutdown": "kvmha stop-vm --help",
+}
 
 
 def all_verbs() -> Verbs:
@@ -68,10 +78,18 @@ def _dispatch(argv: Sequence[str], verbs: Verbs) -> int:
         case [name, *words] if dashed(name) in verbs:
             return _run(dashed(name), words, verbs)
         case [name, *_]:
-            close = difflib.get_close_matches(name, verbs, n=1)
-            hint = f"did you mean {close[0]}?" if close else "the verb comes first: kvmha --help"
-            raise WrongUsage(f"{name!r} is not a verb", hint=hint)
+            raise WrongUsage(f"{name!r} is not a verb", hint=_instead_of(name, verbs))
     return 0
+
+
+def _instead_of(name: str, verbs: Verbs) -> str:
+    """Suggest a verb only for a slip of the fingers: a similar one may do something else."""
+    if name.startswith("-"):
+        return "the verb comes first: kvmha --help"
+    if hint := _OF_OTHER_TOOLS.get(dashed(name).removesuffix("-vm")):
+        return hint
+    close = difflib.get_close_matches(dashed(name), verbs, n=1, cutoff=0.8)
+    return f"did you mean {close[0]}?" if close else "kvmha --help lists all"
 
 
 def _declared(parser: Parser, name: str, verb: Verb | None, verbs: Verbs) -> Parser:

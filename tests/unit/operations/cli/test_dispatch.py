@@ -109,6 +109,11 @@ def test_other_values_get_their_types(calls, line, named):
         ("deploy --tes", "did you mean --test?"),
         ("deploy --test test=False", "test is given twice"),
         ("deplyo", "did you mean deploy?"),
+        ("delete-vm web1", "docs/how-to/vms.md#delete-a-vm"),
+        ("create", "docs/how-to/add-vm.md"),
+        ("migrate_vm web1", "kvmha move-vm"),
+        ("rebuild-vm web1", "kvmha --help lists all"),
+        ("--test deploy", "the verb comes first"),
         ("poweroff --within 5min", "--test --yes is required"),
     ],
 )
