@@ -276,6 +276,8 @@ def _pins(root: Any) -> Iterator[Mark]:
 
 def _suspensions(root: Any, now: float) -> Iterator[Mark]:
     for resource, end in history.suspended_checks(root, now).items():
+        if not root.xpath("configuration/resources//primitive[@id=$id]", id=resource):
+            continue  # the attribute outlasts a removed VM
         vm, where = vm_name_of(resource), f"cib:status/unchecked/{resource}"
         detail = f"until {utc(end)}, or until: salt-run kvmha.suspend_checks {vm} duration=0"
         event = f"the guest checks of {vm} are suspended"
