@@ -17,9 +17,8 @@ from kvmha.core.runner import Result, Runner
 from kvmha.jobs import lock
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.deployment import system_failover
-from kvmha.operations.vm.adoption import local_domain
+from kvmha.operations.vm.adoption import local_domain, steps
 from kvmha.stack.storage import marks
-from kvmha.stack.vms.domain import desired as domain_desired
 from tests.conftest import ROOT
 from tests.fleet.minions import finished_job
 from tests.simulated.conftest import site_with  # noqa: F401 - a fixture
@@ -230,7 +229,7 @@ def test_fence_needs_confirm_in_both_orders(node, programs, words):
 def test_place_takes_both_orders(node, example, monkeypatch, tmp_path):
     xml = (ROOT / "tests/cases/adopt/running_goes_on_live/domain.xml").read_text()
     monkeypatch.setattr(local_domain, "xml", lambda *_, **__: xml)
-    monkeypatch.setattr(domain_desired, "xml_path", lambda _, vm: str(tmp_path / vm.name))
+    monkeypatch.setattr(steps, "xml_path", lambda _, vm: str(tmp_path / vm.name))
     item = {"name": "old1", "memory": "64MiB"}
     spec, place = example("lab") | {"vms": [item]}, node["kvmha_adopt.place"]
     for args, kwargs in [

@@ -67,9 +67,9 @@ CALLS = {
          {"paths": {"a": {"there": False}, "b": DISK}, "bridges": [], "networks": [], "lacks": {}}),
         ("add_resource v {} True confirm=v", "steps.add_resource",
          ["v", {}, True], (PLAN, Plan()), DONE | {"left": Plan().to_dict()}),
-        ("shut_down v 9 confirm=v", "adopt_system.shut_down", ["v", 9, ANY], None, {"off": "v"}),
-        ("undefine v confirm=v", "adopt_system.release", [ANY, "v"], None, {"released": "v"}),
-        ("manage_resource v confirm=v", "adopt_system.manage", ["vm-v"], None, {"managed": "v"}),
+        ("shut_down v 9 confirm=v", "local_domain.shut_down", ["v", 9, ANY], None, {"off": "v"}),
+        ("undefine v confirm=v", "local_domain.release", [ANY, "v"], None, {"released": "v"}),
+        ("manage_resource v confirm=v", "local_domain.manage", ["vm-v"], None, {"managed": "v"}),
     ],
     "libvirt_disk": [("delete_apply v expect=d", "delete_files", ["v", "d"], PLAN, DONE)],
     "corosync": [
