@@ -49,9 +49,8 @@ def test_the_basic_aspects_import_no_other_reader():
     names = imported("_modules/kvmha_job.py", "import kvmha.observing.readers.on_node")
     readers = {it.reader for it in Aspect if f"kvmha.observing.readers.{it.reader}" in names}
     assert readers == {"basic"}
-    assert not [
-        it for it in names if it.startswith(("kvmha.stack.storage.storage", "kvmha.disks.system"))
-    ]
+    of_disks = ("storage.storage", "storage.answers", "disks.blockdev", "disks.disk_io")
+    assert not {f"kvmha.stack.{it}" for it in of_disks} & set(names)
 
 
 @looks

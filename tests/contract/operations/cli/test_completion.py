@@ -37,7 +37,12 @@ def test_help_imports_neither_salt_nor_the_pillar():
     env = {"PATH": PATH, "PYTHONPROFILEIMPORTTIME": "1"}
     done = subprocess.run(["kvmha", "stop", "-h"], env=env, capture_output=True, check=True)
     imported = set(done.stderr.decode().split())
-    assert "kvmha.cli" in imported and not imported & {"salt", "lxml", "yaml", "kvmha.spec"}
+    assert "kvmha.operations.cli" in imported and not imported & {
+        "salt",
+        "lxml",
+        "yaml",
+        "kvmha.model",
+    }
 
 
 def test_completing_a_verb_imports_nothing_for_files():
