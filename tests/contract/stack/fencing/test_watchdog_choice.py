@@ -9,6 +9,7 @@ import pytest
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Result
+from kvmha.stack.corosync import started_with
 from kvmha.stack.fencing import desired_sbd, sbd, watchdog, watchdog_reset
 from kvmha.stack.fencing.desired_watchdog import RULE_FILE
 from kvmha.stack.host import format_sysconfig as sysconfig
@@ -126,7 +127,7 @@ def test_a_running_node_needs_a_restart_only_if_it_feeds_another_watchdog(
     server.boot(*order)
     server.active = "active"
     assert server.deploy(spec).disruption is Disruption.NONE
-    monkeypatch.setattr(restarts.started_with, "variables", lambda _: desired_sbd.settings(spec))
+    monkeypatch.setattr(started_with, "variables", lambda _: desired_sbd.settings(spec))
     changes = outstanding(server, spec, tmp_path)
     assert [(change.old, change.new) for change in changes] == [("/dev/watchdog", LINK)] * restarts
 

@@ -21,8 +21,7 @@ from kvmha.observing.readers.services import failed_units
 from kvmha.operations.host.removal.on_node import remove_own_services
 from kvmha.stack.host import desired_runtime, platforms, runtime
 from kvmha.stack.host.desired_runtime import LAUNCHER, LIBRARY
-from kvmha.stack.monitoring import desired
-from kvmha.stack.monitoring.metrics_timer import plan
+from kvmha.stack.monitoring import desired, metrics_timer
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.notifications import notifications
 from kvmha.stack.notifications.desired import SERVICE, UNIT, WATCHER, Settings
@@ -65,8 +64,8 @@ def deploy_all(node, example):
     def apply():
         if first := backup_timer.plan(here, document, node.root):
             backup_timer.apply(here, document, first, node.root)
-        if second := plan(node, writer, node.root):
-            apply(node, writer, second, node.root)
+        if second := metrics_timer.plan(node, writer, node.root):
+            metrics_timer.apply(node, writer, second, node.root)
         if third := notifications.plan(node, NOBODY, node.root):
             deploy(node)
         return any((first, second, third))

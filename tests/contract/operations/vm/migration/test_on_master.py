@@ -84,7 +84,7 @@ class Cluster:
 
     def master(self, latest=None, moves=()):
         opts = {"__role": "master", "id": "master_master", "test": False, "quiet": True}
-        run = Run(latest=latest or Snapshot(0, ()), deployment=Deployment(moves=moves))
+        run = Run(latest=latest or Snapshot(0, ()), records={Deployment: Deployment(moves=moves)})
         return Master(opts, {"kvmha": self.pillar}, run)
 
     def row(self):
