@@ -16,7 +16,7 @@ import yaml
 from tests.cluster.story import Story
 from tests.support.real import disks
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 EXTENT = 4 << 20
 

@@ -10,7 +10,7 @@ import pytest
 from lab.api import Lab
 from tests.cluster.story import Story
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
 OCFS2, GFS2 = "/srv/vmstore", "/srv/gfsdata"
 NODES = [

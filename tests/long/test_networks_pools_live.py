@@ -12,7 +12,7 @@ import yaml
 
 from tests.support.real import disks
 
-pytestmark = pytest.mark.lab
+pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 PILLAR = Path(__file__).parents[2] / "pillar" / "examples" / "lab_breadth.sls"
 FOLDER = "/var/lib/libvirt/scratch"
 # Those with a bridge of libvirt's own need firewall rules that the lab's kernel does not have.
