@@ -97,6 +97,7 @@ def test_announced_work_costs_nothing_and_ends_without_the_master(story):
         story.until(lambda: set(story.everywhere(service).values()) == {"inactive"})
     finally:
         story.lab.master.on()
+    story.lab.wait_minions()
     assert (story.daemons(), story.everywhere(RING)) == before[:2]
     assert "<failure " not in story.nodes[0].run("crm_mon --output-as=xml").stdout
 
