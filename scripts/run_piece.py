@@ -1,66 +1,110 @@
-"""Run one piece of the long tests, and record its pass. Without a name, print their table."""
+"""Run the tests of a piece that have no pass yet. Without a name, print the table of pieces."""
 
 from __future__ import annotations
 
 import argparse
 import difflib
-import math
+import os
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Sequence
 
-from lab import control
+from lab import cache, control
 from lab.api import Lab
 from lab.build import build
 from lab.errors import LabError
 from scripts import pieces_page
-from tests.pieces import catalog
-from tests.pieces.piece import BUDGET, SALT, Piece
+from tests.pieces import catalog, record
+from tests.pieces.piece import SALT, Piece
 
-from kvmha.core import files  # isort: skip - importing lab has put it on the path
+_NO_TESTS = 5  # pytest's exit status
 
 
 def main(argv: Sequence[str]) -> int:
-    """Return 0 if the piece has passed."""
+    """Return 0 if each test that ran has passed."""
     parser = argparse.ArgumentParser("./check --long", description=__doc__)
     parser.add_argument("name", nargs="?", metavar="NAME")
-    if (name := parser.parse_args(argv).name) is None:
-        print(pieces_page.page(), end="")
-        return 0
+    parser.add_argument("--again", action="store_true", help="also run the tests that have a pass")
+    parser.add_argument("--collect", action="store_true", help="list new long tests in the record")
+    options = parser.parse_args(argv)
     try:
-        return run(_named(name))
+        if options.collect:
+            collect()
+        if options.name is None:
+            print(pieces_page.page(), end="")
+            return 0
+        return run(_named(options.name), again=options.again)
     except LabError as error:
         print(f"error: {error}", file=sys.stderr)
         return 2
 
 
-def run(piece: Piece) -> int:
-    """Return pytest's exit status. A piece over its budget still passes: the day may be slow."""
-    commit = _commit()
-    if site := piece.site:
-        if up := [name for name in control.names() if Lab(name).is_up()]:
-            hint = f"python3 -m lab down --name {up[0]}"
-            raise LabError(f"lab '{up[0]}' is up, and {piece.name} needs the machine", hint)
+def collect() -> None:
+    """Make the record list the long tests that each piece has now."""
+    argv = [sys.executable, "-m", "pytest", "--collect-only", "-q", *record.LONG_FOLDERS]
+    done = subprocess.run(argv, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise LabError(f"pytest cannot collect the long tests:\n{done.stdout[-2000:]}{done.stderr}")
+    tests = [line for line in done.stdout.splitlines() if line.startswith(record.LONG_FOLDERS)]
+    with record.edited(record.PATH) as passes:
+        for name in set(passes) - {piece.name for piece in catalog.LONG}:
+            del passes[name]
+        for piece in catalog.LONG:
+            own = [test for test in tests if "::" in test and piece.takes(test, catalog.ALL)]
+            others = [it for it in passes.get(piece.name, ()) if "::" not in it]
+            record.set_entries(passes, piece.name, own + others)
+    pieces_page.write()
+
+
+def run(piece: Piece, *, again: bool) -> int:
+    """Return pytest's exit status; 0 if no test was left to run."""
+    _prepare_labs(piece)
+    options = ["--verbose" if piece.site else "--quiet", "--durations=15", *piece.arguments]
+    options += [f"--commit={record.commit()}", *(["--again"] if again else [])]
+    if piece.chroot:
+        status = _run_in_chroot(piece, options)
+    else:
+        pytest = [f"{piece.venv}/bin/python", "-m", "pytest"]
+        status = subprocess.call([*pytest, f"--record={record.PATH}", *options])
+    pieces_page.write()
+    result = pieces_page.result(record.read(record.PATH).get(piece.name, {}))
+    print(f"\n== {piece.name}: {result}")
+    if result == "passed" and status not in (0, _NO_TESTS):
+        print("That counts earlier passes: this run has failed.")
+    if result != "passed":
+        print(f"To continue: ./check --long {piece.name}")
+    print("Run scripts/generate, and commit tests/pieces and the table of platforms.")
+    if status == _NO_TESTS and result == "passed":
+        print(f"No test was left. To run all: ./check --long {piece.name} --again")
+        return 0
+    return status if status >= 0 else 128 - status
+
+
+def _prepare_labs(piece: Piece) -> None:
+    sites = [part.site for part in piece.parts if part.site]
+    others = [name for name in control.names() if name != os.environ.get("KVMHA_LAB")]
+    if sites and (up := [name for name in others if Lab(name).is_up()]):
+        hint = f"python3 -m lab down --name {up[0]}"
+        raise LabError(f"lab '{up[0]}' is up, and {piece.name} needs the machine", hint)
+    for site in sites:
         build(site.image, site.release, SALT, site.kernel, lambda line: print(line, flush=True))
         if site.becomes:
             build("bare", site.becomes, SALT, site.kernel, lambda line: print(line, flush=True))
-    pytest = [f"{piece.venv}/bin/python", "-m", "pytest"]
-    if piece.chroot:
-        pytest = ["./check", "--release", piece.chroot]
-    options = ["--verbose" if piece.site else "--quiet", "--durations=15"]
-    began = time.monotonic()
-    if status := subprocess.call([*pytest, *options, *piece.arguments]):
-        print(f"\n== {piece.name} has not passed; its line in {pieces_page.PATH} stays")
-        return status if status > 0 else 128 - status
-    minutes = math.ceil((time.monotonic() - began) / 60)
-    files.write(pieces_page.PATH, pieces_page.page({piece.name: (commit, minutes)}))
-    print(f"\n== {piece.name} passed on {commit} in {minutes} min.")
-    print(f"Run scripts/generate, and commit {pieces_page.PATH} and the table of platforms.")
-    if minutes > BUDGET:
-        print(f"That is over the budget of {BUDGET}: split it in tests/pieces/catalog.py.")
-    return 0
+
+
+def _run_in_chroot(piece: Piece, options: Sequence[str]) -> int:
+    """A chroot cannot write to the checkout, so it records in the cache."""
+    copy = cache.cache_root() / f"passes-{piece.name}.json"
+    copy.parent.mkdir(parents=True, exist_ok=True)
+    if not copy.exists():  # otherwise it has the passes of a run that was killed
+        with record.edited(copy) as passes:
+            passes[piece.name] = record.read(record.PATH).get(piece.name, {})
+    status = subprocess.call(["./check", "--release", piece.chroot, f"--record={copy}", *options])
+    with record.edited(record.PATH) as passes:
+        passes.update(record.read(copy))
+    copy.unlink()
+    return status
 
 
 def _named(name: str) -> Piece:
@@ -70,15 +114,6 @@ def _named(name: str) -> Piece:
         hint = f"./check --long {close[0]}" if close else "for the list: ./check --long"
         raise LabError(f"no piece is called '{name}'", hint)
     return pieces[name]
-
-
-def _commit() -> str:
-    def git(*words: str) -> str:
-        return subprocess.check_output(["git", *words], text=True).strip()
-
-    tables = (pieces_page.PATH, "docs/reference/platforms.md")
-    changes = git("status", "--porcelain", "--", *(f":!{path}" for path in tables))
-    return git("rev-parse", "--short=8", "HEAD") + ("+" if changes else "")
 
 
 if __name__ == "__main__":

@@ -64,8 +64,8 @@ def table(
 
 
 def _runs_on(piece: Piece, platform: str) -> bool:
-    if site := piece.site:
-        return _RELEASES.get(platform) in (site.release, site.becomes)
+    if sites := [part.site for part in piece.parts if part.site]:
+        return any(_RELEASES.get(platform) in (site.release, site.becomes) for site in sites)
     return _RELEASES.get(platform) == (piece.chroot or _OF_CHECK)
 
 

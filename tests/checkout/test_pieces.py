@@ -9,10 +9,11 @@ import pytest
 
 from kvmha.stack.pillar import load
 from tests.conftest import ROOT
+from tests.pieces import record
 from tests.pieces.catalog import ALL, LONG
 from tests.support.check_all import check_all
 
-SITES = {piece.name: piece.site for piece in ALL if piece.site}
+SITES = {f"{it.name}-{at}": site for it in ALL for at, (_, site) in enumerate(it.parts) if site}
 
 
 @pytest.fixture(scope="module")
@@ -40,11 +41,19 @@ def test_each_file_and_word_of_a_piece_selects_a_test(tests):
     assert len({piece.name for piece in ALL}) == len(ALL)
     for piece in ALL:
         own = [test.partition("::") for test in tests if piece.takes(test, ALL)]
-        for path, words in piece.tests.items():
+        assert not [test for test in tests if len(piece.parts_with(test, ALL)) > 1]
+        for path, words in (item for part in piece.parts for item in part.tests.items()):
             assert (ROOT / "tests" / path).exists()
             names = [name for file, _, name in own if file == f"tests/{path}"]
             if path.endswith(".py"):
                 assert names and all(word in str(names) for word in words), (piece.name, path)
+
+
+def test_the_record_lists_the_long_tests_of_each_piece(tests):
+    passes = record.read(record.PATH)
+    listed = {(name, entry) for name in passes for entry in passes[name] if "::" in entry}
+    expected = {(it.name, test) for it in LONG for test in tests if it.takes(test, ALL)}
+    assert not listed ^ expected, "run ./check --long --collect"
 
 
 @check_all("site", {name: site for name, site in SITES.items() if isinstance(site.pillar, dict)})

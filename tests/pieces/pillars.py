@@ -134,13 +134,6 @@ def on_ocfs2() -> Pillar:
     return cluster(storage={"filesystems": [_STORE]}, libvirt=libvirt, vms=vms)
 
 
-def all_migrating() -> Pillar:
-    """Return ``lived_in`` with the Linux guest, which migrates live too."""
-    pillar = lived_in(linux=True)
-    pillar["kvmha"]["vms"][0]["migrate"] = True
-    return pillar
-
-
 def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) -> Pillar:
     """Return OCFS2, GFS2, a shared volume and a LUN, with these VMs of DISK_OF on them.
 

@@ -9,16 +9,25 @@ from lab.api import Lab
 from tests.cluster.promises import Disruptions
 from tests.cluster.watch import Watch
 from tests.pieces import catalog
-from tests.pieces.piece import Piece
+from tests.pieces.piece import Part, Piece
+from tests.pieces.recorder import Recorder
 
-PIECE = pytest.StashKey[Piece]()  # of a test with a lab; of the session, that of the running test
+PART = pytest.StashKey[Part]()  # of a test with a lab; of the session, that of the running test
+_LABS = pytest.StashKey[dict[str, tuple[Piece, Part]]]()  # of the configuration; by node ID
 _FAILED = pytest.StashKey[bool]()
 _GIVEN_UP = pytest.StashKey[str]()  # of a file: why its other tests cannot run
 
 
 def pytest_addoption(parser):
     names = [piece.name for piece in catalog.ALL]
-    parser.addoption("--piece", choices=names, metavar="NAME", help="only its tests, in its lab")
+    parser.addoption("--piece", choices=names, metavar="NAME", help="only its tests, in its labs")
+    parser.addoption("--record", metavar="FILE", help="the piece's passes: run the other tests")
+    parser.addoption("--again", action="store_true", help="also run the tests that have a pass")
+    parser.addoption("--commit", help="the commit to record, where git cannot tell")
+
+
+def pytest_configure(config):
+    config.pluginmanager.register(Recorder(config, config.stash.setdefault(_LABS, {})))
 
 
 def pytest_collection_modifyitems(config, items):
@@ -26,6 +35,7 @@ def pytest_collection_modifyitems(config, items):
     pieces = [piece for piece in catalog.ALL if chosen in (None, piece.name)]
     if chosen:
         items[:] = [item for item in items if pieces[0].takes(item.nodeid, catalog.ALL)]
+        items.sort(key=lambda item: _place(item, pieces[0]))
     for item in items:
         if "watched" in item.fixturenames:
             own = [it for it in pieces if it.site and it.takes(item.nodeid, catalog.ALL)]
@@ -34,7 +44,12 @@ def pytest_collection_modifyitems(config, items):
             if not item.get_closest_marker("lab"):
                 _refuse(item, "uses a lab: add pytestmark = pytest.mark.lab to its file")
             _announced(item)
-            item.stash[PIECE] = own[0]
+            item.stash[PART] = own[0].parts_with(item.nodeid, catalog.ALL)[0]
+            config.stash[_LABS][item.nodeid] = own[0], item.stash[PART]
+
+
+def _place(item, piece):
+    return piece.parts.index(piece.parts_with(item.nodeid, catalog.ALL)[0])
 
 
 def _refuse(item, reason):
@@ -53,14 +68,14 @@ def _announced(item):
 def pytest_runtest_setup(item):
     if reason := item.parent.stash.get(_GIVEN_UP, ""):
         pytest.skip(reason)
-    if PIECE in item.stash:
-        item.session.stash[PIECE] = item.stash[PIECE]
+    if PART in item.stash:
+        item.session.stash[PART] = item.stash[PART]
 
 
 @pytest.fixture(scope="session")
 def watched(request):
-    """Yield the cluster of the running piece, and its watch."""
-    site = request.session.stash[PIECE].site
+    """Yield the cluster of the running part, and its watch."""
+    site = request.session.stash[PART].site
     with site.opened("tests") as story, Watch(story.lab).running() as watch:
         yield story, watch
 
@@ -73,7 +88,7 @@ def story(watched):
 @pytest.fixture(autouse=True)
 def promises(request):
     """Fail a lab test that broke a promise; see ``Disruptions`` for what it may announce."""
-    if PIECE not in request.node.stash:
+    if PART not in request.node.stash:
         yield
         return
     story, watch = request.getfixturevalue("watched")
@@ -92,7 +107,7 @@ def promises(request):
 def pytest_runtest_makereport(item):
     """Keep the journals of the lab in which a test has failed: they end with the lab."""
     report = yield
-    if report.skipped and PIECE in item.stash and item.config.getoption("piece"):
+    if report.skipped and PART in item.stash and item.config.getoption("piece"):
         item.session.testsfailed += 1  # the table must not claim more than has run
     if report.failed and item.get_closest_marker("lab"):
         item.stash[_FAILED] = True
@@ -106,13 +121,13 @@ def pytest_runtest_makereport(item):
 
 @pytest.hookimpl(wrapper=True, trylast=True)
 def pytest_runtest_teardown(item, nextitem):
-    """End the lab after a failure, and before another piece; the next test builds a new one."""
+    """End the lab after a failure, and before another part; the next test builds a new one."""
     stays = False
     try:
         yield
-        is_same = nextitem and nextitem.stash.get(PIECE, None) is item.stash.get(PIECE, None)
+        is_same = nextitem and nextitem.stash.get(PART, None) == item.stash.get(PART, None)
         stays = is_same and _FAILED not in item.stash
     finally:
-        if PIECE in item.stash and not stays:
+        if PART in item.stash and not stays:
             # pytest has no public way to end all fixtures, such as those that prepared the lab.
             item.session._setupstate.teardown_exact(None)

@@ -2,30 +2,35 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from kvmha.core.wait import eventually
 from scripts import pieces_page, run_piece
 from tests.conftest import ROOT
-from tests.pieces import catalog
-from tests.pieces.piece import Piece
+from tests.pieces import catalog, record
+from tests.pieces.piece import Piece, Site
 
 # Stand-ins for the lab and its watch. A test causes an incident by adding it to `story.incidents`.
 CONFTEST = """
-import contextlib, types
+import contextlib, os, pathlib, types
 from lab import control
 from tests.cluster.promises import Incidents
-from tests.pieces import catalog, piece, plugin
+from tests.pieces import catalog, piece, plugin, record
 
 def note(word):
     open("events", "a").write(word + " ")
 
 class Site:
+    release, namespaces = "trixie", False
+    def fits_kept_lab(self):
+        return os.environ.get("KVMHA_LAB") != "foreign"
     @contextlib.contextmanager
     def opened(self, name):
         story = types.SimpleNamespace(incidents=Incidents(), note=note, is_up=lambda: False)
@@ -42,12 +47,20 @@ class Watch:
         return taken
 
 control.names, plugin.Watch = list, Watch
-catalog.ALL = [
+record.PATH, record.LONG_FOLDERS = pathlib.Path("passes.json").absolute(), ("test_",)
+record.commit = lambda: "abc"
+catalog.QUICK = piece.Piece("check", "", {"test_q.py": ()}, Site())
+catalog.LONG = [
     piece.Piece("hosts", "", {"test_a.py": (), "test_b.py": ()}, Site()),
     piece.Piece("guests", "", {"test_b.py": ["other"]}, Site()),
+    piece.Piece("vms", "", {"test_d.py": ()}, Site(),
+                then=[piece.Part({"test_d.py": ["late"]}, Site())]),
+    piece.Piece("slow", "", {"unit_": ()}),
 ]
+catalog.ALL = [catalog.QUICK, *catalog.LONG]
 """
 HEAD = "import pytest\npytestmark = [pytest.mark.lab]\n"
+HOSTS = ("--piece=hosts", "--record=passes.json")
 SUPERVISE = [sys.executable, "-m", "scripts.supervise"]
 
 
@@ -68,7 +81,7 @@ def case(name, body="pass"):
 def check(*options, **files):
     """Return the exit status, the events, and the last lines."""
     Path("conftest.py").write_text(CONFTEST)
-    Path("events").touch()
+    Path("events").write_text("")
     for name, text in files.items():
         Path(f"test_{name}.py").write_text(HEAD + text)
     plugins = ["-ptests.pieces.plugin", "-ptests.support.failures"]
@@ -77,6 +90,78 @@ def check(*options, **files):
     print(done.stdout)
     last = done.stdout.partition("\n== Failed\n")[2]
     return done.returncode, Path("events").read_text().strip(), last
+
+
+def passed(piece="hosts"):
+    """Return the last word of each entry that has a pass."""
+    entries = record.read(Path("passes.json")).get(piece, {})
+    return sorted(entry.rpartition("_")[2] for entry, commit in entries.items() if commit)
+
+
+def test_a_killed_piece_keeps_its_passes_and_is_continued():
+    check(*HOSTS, a=case("one") + case("two", "__import__('os')._exit(9)"))
+    assert passed() == ["one"]
+    assert "| hosts |  | Debian 13 | 1 | 1 of 2 |" in Path("README.md").read_text()
+    assert check(*HOSTS, a=case("one") + case("two"))[1] == "up two down"
+    assert "| 1 | passed |" in Path("README.md").read_text()
+    assert check(*HOSTS, "--again")[1] == "up one two down"
+
+
+def test_a_failure_a_broken_promise_and_a_skip_are_no_pass():
+    fences = case("two", "story.incidents.resets.append('ha-host2')")
+    check(*HOSTS, a=case("one", "1 / 0") + fences + case("three", "pytest.skip()") + case("four"))
+    assert passed() == ["four"]
+
+
+def test_a_sequence_is_repeated_from_its_start():
+    start = "pytestmark += [pytest.mark.sequence]\n" + case("one")
+    check(*HOSTS, a=start + case("two", "1 / 0"), b=case("three"))
+    assert check(*HOSTS, a=start + case("two"))[1] == "up one two down"
+
+
+def test_a_single_test_counts_but_not_that_of_the_quick_check():
+    check("--piece=check", q=case("quick"))
+    assert not Path("passes.json").exists()
+    check("-k", "two", a=case("one") + case("two"))
+    assert passed() == ["two"]
+
+
+def test_a_kept_lab_of_another_site_does_not_count(monkeypatch):
+    monkeypatch.setenv("KVMHA_LAB", "foreign")
+    assert check(a=case("one"))[0] == 0
+    assert check(*HOSTS)[:2] == (pytest.ExitCode.USAGE_ERROR, "")
+    assert passed() == []
+
+
+def test_each_part_has_its_lab_and_a_kept_lab_serves_one(monkeypatch):
+    vms = ("--piece=vms", "--record=passes.json")
+    monkeypatch.setenv("KVMHA_LAB", "dev")
+    assert check(*vms, d=case("late") + case("early"))[1] == "up early down"
+    assert passed("vms") == ["early"]
+    monkeypatch.delenv("KVMHA_LAB")
+    assert check(*vms, "--again")[1] == "up early down up late down"
+
+
+def test_a_kept_lab_fits_the_site_that_built_it(tmp_path, monkeypatch):
+    lab = SimpleNamespace(is_up=lambda: False, paths=SimpleNamespace(root=tmp_path))
+    monkeypatch.setenv("KVMHA_LAB", "dev")
+    monkeypatch.setattr("tests.pieces.piece.Lab", lambda _: lab)
+    for step in ("_boot", "_prepare"):
+        monkeypatch.setattr(Site, step, lambda *_, **__: None)
+    with Site({"hour": 1}).opened("tests"):
+        lab.is_up = lambda: True
+    assert Site({"hour": 2}).fits_kept_lab() and not Site({"hour": 1}, nodes=2).fits_kept_lab()
+
+
+def test_other_tests_count_by_file_also_side_by_side():
+    Path("unit_good.py").write_text("import pytest\ndef test_a(): pytest.skip()\ndef test_b(): 1")
+    Path("unit_bad.py").write_text("def test_a(): 1\ndef test_b(): 1 / 0\ndef test_c(): 1")
+    slow = ("--piece=slow", "--record=passes.json", "-pxdist", "-n2", "-opython_files=unit_*")
+    check(*slow)
+    assert passed("slow") == ["good.py"]
+    Path("unit_bad.py").write_text("import nothing_at_all")
+    assert check(*slow)[0] != 0
+    assert pieces_page.result(record.read(Path("passes.json"))["slow"]) == "1 of 2"
 
 
 def test_the_tests_of_a_piece_share_one_lab():
@@ -143,33 +228,29 @@ def test_sigterm_allows_a_cleanup_and_an_installation_and_ends_every_daemon():
         os.kill(int(Path("daemon").read_text()), 0)
 
 
-def test_a_pass_replaces_its_line_and_a_failure_does_not(tmp_path, monkeypatch):
-    def commit():
-        author = ["-c", "user.name=test", "-c", "user.email=test@example.com"]
-        subprocess.run(["git", "add", "."], check=True)
-        subprocess.run(["git", *author, "commit", "-qm", "toy"], check=True)
-        return subprocess.check_output(["git", "rev-parse", "HEAD"], text=True)[:8]
-
-    def run(name, status=0):
+@pytest.mark.parametrize("chroot", ["", "trixie"])
+def test_the_command_writes_the_table_and_names_the_commit(tmp_path, monkeypatch, chroot):
+    def run(status, commit):
         monkeypatch.setenv("STATUS", str(status))
-        assert run_piece.main([name]) == status
-        return {name: at for name, (at, _) in pieces_page.passes_in(table.read_text()).items()}
+        monkeypatch.setenv("PASSES", json.dumps({"one": {"a": "abc", "b": commit}}))
+        return run_piece.main(["one"]), record.PATH.with_name("README.md").read_text()
 
-    table, python = Path(pieces_page.PATH), Path(".venv/bin/python")
-    for path in (table, python):
-        path.parent.mkdir(parents=True)
-        path.touch(mode=0o755)
-    python.write_text("#!/bin/sh\nexit $STATUS")
-    pieces = [Piece(name, "toy", {}) for name in ("one", "two")]
-    monkeypatch.setattr(catalog, "LONG", pieces)
-    monkeypatch.setattr(catalog, "CORE", pieces[:1])
-    monkeypatch.setattr(pieces_page, "CHECKOUT", tmp_path)
-    subprocess.run(["git", "init", "-q"], check=True)
-    first = commit()
-    assert run("one") == {"one": first}
-    assert "| two | toy | Debian 12 | never | - |" in table.read_text()
-    assert run("two") == {"one": first, "two": first}
-    second = commit()
-    assert run("one", 1) == run("tow", 2) == {"one": first, "two": first}
+    monkeypatch.setattr(record, "PATH", tmp_path / "tests/pieces/passes.json")
+    monkeypatch.setattr(catalog, "LONG", [Piece("one", "toy", {}, chroot=chroot)])
+    record.PATH.parent.mkdir(parents=True)
+    record.PATH.write_text("{}")
+    for program in map(Path, (".venv/bin/python", "check")):
+        program.parent.mkdir(parents=True, exist_ok=True)
+        program.touch(mode=0o755)
+        program.write_text('#!/bin/sh\necho "$PASSES" >"${3#--record=}"; exit $STATUS')
+    author = "-c user.name=test -c user.email=test@example.com"
+    subprocess.run(["sh", "-c", f"git init -q; git add .; git {author} commit -qm toy"], check=True)
+    status, table = run(1, "")
+    assert status == 1 and "| 1 of 2 |" in table
+    assert run(5, "")[0] == 5
+    status, table = run(5, "abc")
+    assert status == 0 and "| passed |" in table
+    assert run_piece.main(["tow"]) == 2
+    clean = record.commit()
     Path("new.py").touch()
-    assert run("one") == {"one": f"{second}+", "two": first}
+    assert record.commit() == f"{clean}+"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from scripts import pieces_page
 from scripts.tried_platforms import Trial, table
 
 MAIN_JOB, CONTRACT = (
@@ -17,11 +16,11 @@ MAIN_JOB, CONTRACT = (
     ("platform", "test", "passed", "is_claimed"),
     [
         ("Debian 12", MAIN_JOB, [], True),
-        ("Debian 13", MAIN_JOB, ["failures", "debian-12"], False),
+        ("Debian 13", MAIN_JOB, ["failures", "tutorial"], False),
         ("Debian 13", MAIN_JOB, ["deployment"], True),
         ("Debian 13", CONTRACT, ["deployment", "programs-sid"], False),
         ("Debian 13", CONTRACT, ["programs-trixie"], True),
-        ("SLES 16", MAIN_JOB, ["sles-15", "sles-15-to-16"], False),
+        ("SLES 16", MAIN_JOB, ["sles-15", "conversions"], False),
         ("SLES 16", MAIN_JOB, ["sles-16"], True),
         ("SLES 16", CONTRACT, [], True),
     ],
@@ -30,8 +29,3 @@ def test_a_test_outside_of_check_counts_once_its_piece_passed(platform, test, pa
     trial = Trial("corosync", (platform,), "it", platform.startswith("Debian"), test)
     _, row = table([platform], [trial], passed)
     assert (test in row) is is_claimed
-
-
-def test_the_pass_of_every_piece_is_read_back():
-    passes = {piece.name: ("0123abcd", 1) for piece in pieces_page.catalog.LONG}
-    assert pieces_page.passes_in(pieces_page.page(passes)) == passes
