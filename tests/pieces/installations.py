@@ -9,9 +9,13 @@ from lab.api import Lab
 from lab.model import CHECKOUT
 from tests.support.installation import block, install, install_wheel, repository
 
+_SETTINGS = "master.d/kvmha.conf"
+
 
 def use(lab: Lab, source: str) -> None:
     """Install kvmha with pip from ``source``, which is ``wheel`` or ``git``."""
+    if (lab.paths.salt_etc / _SETTINGS).exists():  # a kept lab
+        return
     without_checkout(lab)
     folder = lab.paths.root / "installation"
     folder.mkdir()
@@ -43,7 +47,7 @@ def serve(lab: Lab, site: Path) -> None:
     lab.master.run(f"mount -t overlay -o lowerdir={site}:{packages} overlay {packages}")
     roots = block("kvmha/_salt").replace("/opt/saltstack/salt/extras-3.10", str(site))
     roots = roots.replace("/srv/salt", str(lab.paths.salt / "srv/salt"))
-    (lab.paths.salt_etc / "master.d/kvmha.conf").write_text(roots + block("ext_pillar:"))
+    (lab.paths.salt_etc / _SETTINGS).write_text(roots + block("ext_pillar:"))
     restart(lab)
     for command in block("systemctl restart").splitlines()[1:]:
         lab.master.run(command.removeprefix("# "))

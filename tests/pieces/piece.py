@@ -31,8 +31,8 @@ class Site:
     libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
     uplinks: the nodes get the network of ``tests.cluster.uplinks``. nas: the protocol by which
     each node mounts ``lab.nas``. namespaces: the lab is a ``NamespaceLab``. becomes: the release
-    with which the tests reinstall the nodes. installed: the master gets kvmha from ``wheel`` or
-    ``git``, not from this checkout.
+    with which the tests reinstall the nodes. installed: the plugin gives the master of an
+    undeployed lab kvmha from ``wheel`` or ``git``, instead of this checkout.
     """
 
     pillar: dict[str, Any] | Path
@@ -105,11 +105,6 @@ class Site:
                 node.run("apt-get update -qq && apt-get install -y -qq python3-libvirt && sync")
         has_binding = story.succeeds("ha-host1", "/opt/salt/bin/python -c 'import libvirt'")
         assert has_binding == self.binding, "see python3-libvirt in lab/recipe.py"
-        if self.installed:
-            # Imported late: it needs tests/conftest.py, which pytest loads after this plugin.
-            from tests.pieces import installations  # noqa: PLC0415
-
-            installations.use(story.lab, self.installed)
         if self.deployed:
             story.deploy()
 

@@ -77,6 +77,11 @@ def watched(request):
     """Yield the cluster of the running part, and its watch."""
     site = request.session.stash[PART].site
     with site.opened("tests") as story, Watch(story.lab).running() as watch:
+        if site.installed:
+            # Imported late: it needs tests/conftest.py, which pytest loads after this plugin.
+            from tests.pieces import installations  # noqa: PLC0415
+
+            installations.use(story.lab, site.installed)
         yield story, watch
 
 

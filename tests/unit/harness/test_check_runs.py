@@ -28,7 +28,7 @@ def note(word):
     open("events", "a").write(word + " ")
 
 class Site:
-    release, namespaces = "trixie", False
+    release, namespaces, installed = "trixie", False, ""
     def fits_kept_lab(self):
         return os.environ.get("KVMHA_LAB") != "foreign"
     @contextlib.contextmanager
