@@ -14,6 +14,7 @@ from lab import cache, control
 from lab.api import Lab
 from lab.build import build
 from lab.errors import LabError
+from lab.model import CHECKOUT
 from scripts import pieces_page
 from tests.pieces import catalog, record
 from tests.pieces.piece import SALT, Piece
@@ -40,18 +41,24 @@ def main(argv: Sequence[str]) -> int:
         return 2
 
 
-def collect() -> None:
-    """Make the record list the long tests that each piece has now."""
+def long_tests() -> list[str]:
+    """Return the node IDs of all long tests."""
     argv = [sys.executable, "-m", "pytest", "--collect-only", "-q", *record.LONG_FOLDERS]
-    done = subprocess.run(argv, capture_output=True, text=True, check=False)
+    done = subprocess.run(argv, cwd=CHECKOUT, capture_output=True, text=True, check=False)
     if done.returncode:
         raise LabError(f"pytest cannot collect the long tests:\n{done.stdout[-2000:]}{done.stderr}")
-    tests = [line for line in done.stdout.splitlines() if line.startswith(record.LONG_FOLDERS)]
+    lines = done.stdout.splitlines()
+    return [line for line in lines if line.startswith(record.LONG_FOLDERS) and "::" in line]
+
+
+def collect() -> None:
+    """Make the record list the long tests that each piece has now."""
+    tests = long_tests()
     with record.edited(record.PATH) as passes:
         for name in set(passes) - {piece.name for piece in catalog.LONG}:
             del passes[name]
         for piece in catalog.LONG:
-            own = [test for test in tests if "::" in test and piece.takes(test, catalog.ALL)]
+            own = [test for test in tests if piece.takes(test, catalog.ALL)]
             others = [it for it in passes.get(piece.name, ()) if "::" not in it]
             record.set_entries(passes, piece.name, own + others)
     pieces_page.write()

@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from kvmha.stack.pillar import load
+from scripts.run_piece import long_tests
 from tests.conftest import ROOT
 from tests.pieces import record
 from tests.pieces.catalog import ALL, LONG
@@ -49,8 +50,8 @@ def test_each_file_and_word_of_a_piece_selects_a_test(tests):
                 assert names and all(word in str(names) for word in words), (piece.name, path)
 
 
-def test_the_record_lists_the_long_tests_of_each_piece(tests):
-    passes = record.read(record.PATH)
+def test_the_record_lists_the_long_tests_of_each_piece():
+    tests, passes = long_tests(), record.read(record.PATH)  # also those that are skipped here
     listed = {(name, entry) for name in passes for entry in passes[name] if "::" in entry}
     expected = {(it.name, test) for it in LONG for test in tests if it.takes(test, ALL)}
     assert not listed ^ expected, "run ./check --long --collect"
