@@ -2,7 +2,7 @@
 
 import sys
 
-__version__ = "1.1.0"
+__version__ = "1.2.0"
 
 if sys.version_info < (3, 10):  # noqa: UP036
     # Salt passes over an ImportError quietly; the syntax of the other files would fill its log.

@@ -1,15 +1,17 @@
 """What the releases stored opens whole; a newer or damaged file is never taken for empty.
 
-tests/cases/stored/write.py has each release write its files. A new format needs a row in
-``FORMATS`` and on the page docs/reference/stored-formats.md.
+A new format needs a row in ``FORMATS`` and on the page docs/reference/stored-formats.md, and a
+writer in tests/cases/stored/write.py.
 """
 
 from __future__ import annotations
 
 import fnmatch
 import json
+import os
 import re
 import subprocess
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -241,6 +243,12 @@ def test_a_file_of_a_release_opens_with_all_its_values(site, file):
     assert {*lost(json.loads(text), to_dict(record))} <= {"/version", *RETIRED.get(name, ())}
     assert opened(site, name, records.text_of(record)) == record
     assert records.version_of(record) == ROWS[FORMATS[name].row][0]
+
+
+def test_the_next_release_can_write_a_sample_of_each_format(tmp_path):
+    argv = [sys.executable, "-m", "tests.cases.stored.write", str(tmp_path)]
+    subprocess.run(argv, cwd=ROOT, env=os.environ | {"PYTHONPATH": "_utils"}, check=True)
+    assert {path.name for path in tmp_path.iterdir()} == {*FORMATS, "note", "web1.xml"}
 
 
 def variants(text):
