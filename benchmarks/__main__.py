@@ -24,6 +24,7 @@ from benchmarks import (
     lab,
     nas,
     peers,
+    release,
     report,
     snapshot,
     vms,
@@ -44,8 +45,7 @@ def main() -> int:
         signal.signal(number, signal.default_int_handler)
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
-    known |= {"adopt": _adopt}
-    known |= {"hundred": _hundred}
+    known |= {"adopt": _adopt, "hundred": _hundred, "release": _release}
     return known[args.command](args)
 
 
@@ -73,6 +73,11 @@ def _commands(args: argparse.Namespace) -> int:
     return _measured(
         args, results, lambda: commands.measure(results, args.runs, _say), commands.text
     )
+
+
+def _release(args: argparse.Namespace) -> int:
+    results = release.Measured(args.commit)
+    return _measured(args, results, lambda: release.measure(results, args.runs, _say), release.text)
 
 
 def _hundred(args: argparse.Namespace) -> int:
@@ -192,6 +197,9 @@ def _parse_arguments() -> argparse.Namespace:
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")
     daily = names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
     daily.add_argument("--runs", type=int, default=5, help="runs for the median")
+    earlier = names.add_parser("release", help="the daily commands, beside an earlier release")
+    earlier.add_argument("commit", help="the release's commit, such as 984f7f85")
+    earlier.add_argument("--runs", type=int, default=5, help="runs for the median")
     hundred_parser = names.add_parser("hundred", help="commands and a failover among many VMs")
     hundred_parser.add_argument("--vms", type=int, default=100, help="number of running VMs")
     hundred_parser.add_argument("--runs", type=int, default=5, help="runs for the median")

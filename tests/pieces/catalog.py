@@ -37,6 +37,7 @@ _TWO_HOSTS = Site(pillars.cluster(2), nodes=2, mem="1536M", deployed=False)  # p
 _LIVED_IN = Site(pillars.lived_in(), bmc=True, iscsi=True)
 _LINUX = Site(pillars.lived_in(linux=True))
 _BACKED_UP = Site(pillars.lived_in(linux=True, vm_backups={"directory": MOUNT}), nas=[NFS] * 3)
+_OF_A_RELEASE = Site(pillars.of_1_0(), nas=[NFS] * 3, deployed=False)
 _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _AGEING = Site(pillars.on_both_filesystems(2), nodes=2, mem="1536M", bmc=True, iscsi=True)
@@ -69,8 +70,11 @@ CORE = (
     Piece("drills", "disk leases; drills that cut links and fence",
           live(migration=["second_start", "by_virtlockd"], drills=["[partition3]", "[isolate]"]),
           _BREADTH),
-    Piece("upgrade", "an upgrade by the manual restarts no VM", live(upgrade=REST),
-          Site(pillars.on_storage(["lun1"], ["ocfs1", "gfs1", "vol1"]), deployed=False)),
+    Piece("upgrade", "upgrades from 1.1.0 and 0.1.0 by the manual restart no VM",
+          live(upgrade_with_backups=["[1.1.0]"]), _OF_A_RELEASE, then=[
+        Part(live(upgrade=REST),
+             Site(pillars.on_storage(["lun1"], ["ocfs1", "gfs1", "vol1"]), deployed=False)),
+    ]),
     Piece("adoption", "a cluster of pcs is adopted", live(adopt_cluster=["[pcs]"]), _TWO_HOSTS),
     Piece("outages", "full disks, lost uplinks, blackouts; a missing disk, a panic",
           live(sick_hosts=["a_full_system_disk"], coming_back=REST), UNATTENDED),
@@ -98,7 +102,7 @@ FURTHER = (
         Part(live(adopt_cluster=REST), replace(_TWO_HOSTS, release="bookworm")),
     ]),
     Piece("conversions", "from kvmha 1.0.0, from OCFS2 to GFS2, from SLES 15 to 16",
-          live(upgrade_from_1_0=REST), Site(pillars.of_1_0(), nas=[NFS] * 3, deployed=False), then=[
+          live(upgrade_with_backups=REST), _OF_A_RELEASE, then=[
         Part(live(to_gfs2=REST), Site(pillars.on_ocfs2())),
         Part(live(sles_16=REST),
              Site(pillars.ready_for_sles_16(), nodes=2, release="sles-15", becomes="sles-16")),

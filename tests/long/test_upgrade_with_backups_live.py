@@ -1,4 +1,4 @@
-"""A cluster of 1.0.0 is upgraded by the manual. web1 has a chain of backups, web2 a snapshot."""
+"""A release is upgraded by the manual. web1 has a chain of backups, web2 a snapshot."""
 
 from __future__ import annotations
 
@@ -11,8 +11,13 @@ from tests.long.upgrading import deploy_release, lives, upgrade
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
-NEW = ('on-fail="block"', "location-keep-vms", "migration-limit", 'kvmha" type="Filesystem')
-NEW += ("kvmha-retry", "uplink-watch")
+COMMITS = {"1.0.0": "1e032b12", "1.1.0": "984f7f85"}
+# Words of the CIB, by the last release that lacks them.
+NEW = {
+    "1.0.0": {'on-fail="block"', "location-keep-vms", "migration-limit", "kvmha-retry"}
+    | {"uplink-watch", 'kvmha" type="Filesystem'},
+    "1.1.0": {'kvmha" type="controld', "cluster-recheck-interval"},
+}
 
 
 def backups(story, vm):
@@ -42,6 +47,12 @@ def assert_goes_back(story, vm, command, counts):
     assert after.found in counts and after.journal == "intact"
 
 
+@pytest.fixture(scope="module", params=COMMITS, autouse=True)
+def version(request):
+    """Each has a lab of its own: see the catalog."""
+    return request.param
+
+
 @pytest.fixture(scope="module")
 def night(story):
     with night_of(story) as made:
@@ -49,14 +60,14 @@ def night(story):
 
 
 @pytest.fixture(scope="module")
-def release(story, night, tmp_path_factory):
-    deploy_release(story, "1e032b12", folder := tmp_path_factory.mktemp("release"))
+def release(story, version, night, tmp_path_factory):
+    deploy_release(story, COMMITS[version], folder := tmp_path_factory.mktemp("release"))
     return folder
 
 
 @pytest.fixture(scope="module")
 def saved(story, release):
-    """Return the guests' counts in the last backup and in the snapshot, both taken by 1.0.0."""
+    """Return the guests' counts in the last backup and in the snapshot, both by the release."""
     until_the_schedule_saves(story, "web1")
     run(story, "backup_vm web1")  # the schedule may have found the VM still stopped
     return {
@@ -65,15 +76,17 @@ def saved(story, release):
     }
 
 
-def test_the_upgrade_brings_agents_and_settings_and_restarts_no_vm(story, release, saved):
+def test_the_upgrade_brings_agents_and_settings_and_restarts_no_vm(story, version, release, saved):
+    new = {words for last in NEW if last >= version for words in NEW[last]}
+
     def present():
         text = story.nodes[0].run("cibadmin --query --scope configuration").stdout
-        return tuple(words for words in NEW if words in text)
+        return {words for words in new if words in text}
 
     before = lives(story)
     assert not present()
     upgrade(story, release)
-    assert present() == NEW
+    assert present() == new
     assert story.deploy()["changes"] == 0
     print(f"QEMU before: {before}, after: {lives(story)}")
     assert lives(story) == before
