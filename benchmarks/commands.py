@@ -52,9 +52,9 @@ def measure(results: Measured, runs: int, say: Say) -> None:
     with site.opened("bench") as story:
         for _ in range(runs):
             _alone(story, results.alone, say)
-            results.pings.append(timed(story.lab.master.run, "salt -t 60 '*' test.ping"))
+            results.pings.append(_timed(story.lab.master.run, "salt -t 60 '*' test.ping"))
             say(f"test.ping: {results.pings[-1]:.1f} s")
-            results.jobs = time_commands(story, results.commands, say)
+            results.jobs = _commands(story, results.commands, say)
         say(text(results))
         victim = story.nodes[-1]
         victim.run("sync")
@@ -64,12 +64,12 @@ def measure(results: Measured, runs: int, say: Say) -> None:
             story.until(lambda: story.succeeds(story.nodes[0].name, fenced))
             say(f"{victim.name} is dead and fenced")
             for _ in range(runs):
-                time_commands(story, results.dead, say)
+                _commands(story, results.dead, say)
         finally:
             story.lab.on(victim.name)
 
 
-def time_commands(story: Story, seconds: Seconds, say: Say) -> dict[str, int]:
+def _commands(story: Story, seconds: Seconds, say: Say) -> dict[str, int]:
     """Time each command once; return the number of its Salt jobs."""
     run, jobs = story.lab.master.run, {}
     commands = {
@@ -83,7 +83,7 @@ def time_commands(story: Story, seconds: Seconds, say: Say) -> dict[str, int]:
     for name, words in commands.items():
         story.nodes[0].run(_WAIT, timeout=600)
         before = _jobs(story)
-        seconds[name] = [*seconds.get(name, ()), timed(run, f"salt-run kvmha.{name} {words}")]
+        seconds[name] = [*seconds.get(name, ()), _timed(run, f"salt-run kvmha.{name} {words}")]
         jobs[name] = sum(b"find_job" not in load.read_bytes() for load in _jobs(story) - before)
         say(f"{name}: {seconds[name][-1]:.1f} s, Salt jobs: {jobs[name]}")
     run(f"salt-run kvmha.delete_snapshot {VM} bench confirm={VM}", timeout=900)
@@ -96,7 +96,7 @@ def _alone(story: Story, seconds: Seconds, say: Say) -> None:
 
     def until(name: str, command: str, state: str) -> None:
         run(_WAIT, timeout=600)
-        seconds.setdefault(name, []).append(timed(run, f"{command} && {_UNTIL.format(state)}"))
+        seconds.setdefault(name, []).append(_timed(run, f"{command} && {_UNTIL.format(state)}"))
         say(f"{name} by Pacemaker alone: {seconds[name][-1]:.1f} s")
 
     until("move_vm", f"{_RESOURCE} --move --node {to}", f"Started {to}")
@@ -118,8 +118,7 @@ def _elsewhere(story: Story) -> str:
     return next(str(node.name) for node in story.nodes if node.name not in place)
 
 
-def timed(run: Callable[..., object], command: str) -> float:
-    """Return the seconds that ``run`` takes for ``command``."""
+def _timed(run: Callable[..., object], command: str) -> float:
     began = time.monotonic()
     run(command, timeout=900)
     return time.monotonic() - began

@@ -44,14 +44,15 @@ def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
         for count, cells in ((FEW, results.reference), (results.count, results.many)):
             cluster.deploy(count)
             for _ in range(runs):
-                _commands(cluster, cells)
+                time_commands(cluster, cells)
         for _ in range(runs):
             say(text(results))
             _failover(cluster, results)
             results.failures = cluster.failures()
 
 
-def _commands(cluster: ManyVms, cells: dict[str, Cell]) -> None:
+def time_commands(cluster: ManyVms, cells: dict[str, Cell]) -> None:
+    """Add the seconds of a ping, and of each daily command for one VM, to ``cells``."""
     elsewhere = min({*cluster.powered()} - {cluster.hosts()[VM]})
     commands = {
         "vms": "",

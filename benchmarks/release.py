@@ -3,25 +3,19 @@
 from __future__ import annotations
 
 import tempfile
-from dataclasses import asdict, dataclass, field
+from collections import defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from pathlib import Path
-from statistics import median
 from typing import Any
 
-from benchmarks.commands import Say, Seconds, time_commands, timed
-from benchmarks.figures import table
-from lab import recipe
-from tests.cluster.story import Story
+from benchmarks.figures import Cell, cells_to_dict, ratio, table
+from benchmarks.hundred import FEW, time_commands
+from tests.cluster.many_vms import ManyVms
 from tests.long.upgrading import deploy_release, upgrade
-from tests.pieces.piece import Site
-from tests.pieces.pillars import lived_in
+from tests.pieces.catalog import MANY_VMS
 
-_PING = "test.ping"
-_VIEWS = {
-    _PING: "salt -t 60 '*' test.ping",
-    "status": "salt-run kvmha.status silent=60",
-    "plan": "salt-run kvmha.plan",
-}
+_VIEWS = ("status", "plan")
 
 
 @dataclass
@@ -29,40 +23,40 @@ class Measured:
     """The seconds of each command with the ``release``, and after the upgrade."""
 
     release: str
-    before: Seconds = field(default_factory=dict)
-    after: Seconds = field(default_factory=dict)
+    before: dict[str, Cell] = field(default_factory=lambda: defaultdict(Cell))
+    after: dict[str, Cell] = field(default_factory=lambda: defaultdict(Cell))
 
     def to_dict(self) -> dict[str, Any]:
         """Return plain data for the JSON."""
-        return asdict(self)
+        cells = {"before": cells_to_dict(self.before), "after": cells_to_dict(self.after)}
+        return vars(self) | cells
 
 
-def measure(results: Measured, runs: int, say: Say) -> None:
+def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
     """Deploy a new lab with the release, and measure before and after the upgrade."""
-    debian, kernel = recipe.default_release(), recipe.default_kernel()
-    site = Site(lived_in(), release=debian, kernel=kernel, deployed=False)
-    with site.opened("bench") as story, tempfile.TemporaryDirectory() as folder:
+    with MANY_VMS.opened("bench") as story, tempfile.TemporaryDirectory() as folder:
+        cluster = ManyVms(story, say)
         deploy_release(story, results.release, Path(folder))
-        _rounds(story, results.before, runs, say)
+        cluster.deploy(FEW)
+        _rounds(cluster, results.before, runs)
         upgrade(story, Path(folder))
-        _rounds(story, results.after, runs, say)
+        _rounds(cluster, results.after, runs)
 
 
-def _rounds(story: Story, seconds: Seconds, runs: int, say: Say) -> None:
-    for command in _VIEWS.values():  # a first run compiles the code
-        timed(story.lab.master.run, command)
-    for _ in range(runs):
-        story.nodes[0].run("crm_resource --wait", timeout=600)
-        for name, command in _VIEWS.items():
-            seconds.setdefault(name, []).append(timed(story.lab.master.run, command))
-            say(f"{name}: {seconds[name][-1]:.1f} s")
-        time_commands(story, seconds, say)
+def _rounds(cluster: ManyVms, cells: dict[str, Cell], runs: int) -> None:
+    """A first round is not counted: it compiles the code."""
+    for counted in (defaultdict(Cell), *[cells] * runs):
+        time_commands(cluster, counted)
+        cluster.settle()
+        for name in _VIEWS:
+            counted[name].seconds.append(cluster.run(name).seconds)
 
 
 def text(results: Measured) -> str:
     """Return the medians for a person. The ping shows how the machine's speed has changed."""
     rows = []
-    for name, runs in results.before.items():
-        before, after = median(runs), median(results.after.get(name) or [0])
-        rows.append([name, f"{before:.1f}", f"{after:.1f}", f"{after / before:.2f}"])
+    for name, before in results.before.items():
+        after = results.after[name]
+        times = ratio(after.median, before.median)
+        rows.append([name, before.shown(), after.shown(), f"{times:.2f}" if times else "-"])
     return table(["command", results.release, "this checkout", "ratio"], rows)
