@@ -43,7 +43,7 @@ resume_after_io_error() {
         if [[ $(domain_state) == 'paused (I/O error)' ]]; then
             enter resuming "an I/O error has paused the guest"
             libvirt resume "$name"
-        fi
+        fi 7>&- # SELinux denies virsh the file
     } 7>> "$held"
 }
 

@@ -7,6 +7,7 @@ readonly STALL=60       # in which more must follow
 readonly GIVE_WAY=20    # for which the recovery of another resource may have to wait
 readonly ABORT=30       # for libvirt to confirm an abort
 
+readonly errors=$markers.errors
 state_before=''    # of the domain; if it is unknown, no migration begins
 forgotten=/nothing # an XPath that matches if a new DC has forgotten this migration
 
@@ -181,14 +182,23 @@ abort_migration() { # by the process $1
     kill_group "$1"
 }
 
+# The action `transfer`, whose caller has the deadline. virsh writes to a pipe: SELinux would give
+# it /dev/null in the place of a file in $run.
+transfer() {
+    local output
+    if capture "$stock" migrate_to; then return 0; fi
+    write_file "$errors" "$output"
+    return 1
+}
+
 send() { # sets `reason` if it fails
-    local sender failures text errors=$markers.errors
+    local sender failures text
     enter migrating "to $target"
     failures=$(count_failures)
     abort_jobs
     drop_post_copy
     remove_files "$errors"
-    spawn "$action_timeout" sh -c 'exec "$@" 2> "$0"' "$errors" "$stock" migrate_to
+    spawn "$action_timeout" "$BASH" "$0" transfer
     sender=$!
     write_file "$migrating.pid" $sender
     # A new DC forgets actions under way. Its own would time out while they wait for this one.

@@ -37,6 +37,17 @@ AS_SYSTEM = """mount -t tmpfs tmpfs /run && mkdir -p /run/libvirt /run/systemd/s
 mount --bind "$0/etc/systemd" /etc/systemd && mount --bind "$0" /run/libvirt && exec "$@"
 """
 SHARE_STATES = 'mkdir "$1/qemu" /run/libvirt/qemu; mount --bind "$1/qemu" /run/libvirt/qemu'
+# A stand-in for a virsh that SELinux confines: the kernel puts /dev/null in the place of each
+# inherited file that the policy forbids. This one forbids the agent's files, and notes them.
+CONFINED_VIRSH = """for number in 0 1 2 3 4 5 6 7 8 9; do
+    file=$(readlink /proc/$$/fd/$number)
+    if [ -f "$file" ] && [ "${file#"$KVMHA_RUN"/}" != "$file" ]; then
+        echo "$file" >> "$KVMHA_RUN.denied"
+        eval "exec $number<> /dev/null"
+    fi
+done
+echo "$*" >> "$KVMHA_RUN.calls"
+"""
 
 
 class Host:
@@ -218,6 +229,37 @@ def test_no_migration_switches_to_post_copy(host):
     options = "--postcopy --postcopy-bandwidth 9 --compressed --postcopy-after-precopy"
     assert host.act("migrate_to", migrate_options=options, CRM_meta_migrate_target="b") == 0
     assert "--live --compressed vm" in "".join(map(Path.read_text, host.folder.glob("calls.*")))
+
+
+def test_a_failed_migration_has_its_reason_with_a_stand_in_for_a_confined_virsh(host):
+    host.stand_in("virsh", f'{CONFINED_VIRSH} exec /usr/bin/virsh "$@"')
+    target = {"CRM_meta_migrate_target": "b", "migrate_options": "--no-such-option"}
+    assert host.act("migrate_to", **target) == 1
+    assert "doesn't support option --no-such-option" in host.reason
+    assert not (host.folder / "run.denied").exists()
+
+
+def test_a_child_that_keeps_the_pipe_does_not_delay_a_failed_migration(host):
+    child = host.folder / "child"
+    refusal = f"sleep 600 & echo $! > {child}; echo error: no way >&2; exit 1"
+    host.stand_in("virsh", f'case "$*" in *" migrate "*) {refusal};; esac; /usr/bin/virsh "$@"')
+    try:
+        assert host.act("migrate_to", CRM_meta_migrate_target="b") == 1
+    finally:
+        os.kill(int(child.read_text()), signal.SIGKILL)
+    assert host.reason == "no way"
+
+
+def test_a_stand_in_for_a_confined_virsh_inherits_no_lock_when_it_resumes_a_guest(host):
+    """Edits of the status file and of virsh's answer stand in for the I/O error."""
+    host.virsh("suspend", host.vm.name)
+    status = host.folder / f"qemu/{host.vm.name}.xml"
+    status.write_text(status.read_text().replace("reason='user'", "reason='ioerror'"))
+    host.stand_in("virsh", f'{CONFINED_VIRSH} /usr/bin/virsh "$@" | sed "s,(user),(I/O error),"')
+    assert host.act("monitor") == 0
+    calls = host.folder / "run.calls"
+    eventually(lambda: "" if " resume " in (files.read(calls) or "") else "paused", timeout=60)
+    assert not (host.folder / "run.denied").exists()
 
 
 def test_a_stop_fails_while_qemu_cannot_be_ended(host, tmp_path):
