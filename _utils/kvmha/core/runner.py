@@ -7,7 +7,6 @@ import os
 import selectors
 import shlex
 import subprocess
-import tempfile
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
@@ -148,44 +147,45 @@ class Runner:
         limit = ["prlimit", f"--as={memory}"] if memory else []
         bound = ["setpriv", "--pdeathsig", "KILL", *limit, *argv]
         log.debug("%s", shlex.join(argv))
-        with tempfile.TemporaryFile() as errors:
-            try:
-                process = subprocess.Popen(
-                    bound,
-                    stdin=subprocess.DEVNULL,
-                    stdout=subprocess.PIPE,
-                    stderr=errors,
-                    env=_host_environment(),
-                    pass_fds=descriptors,
-                    preexec_fn=prepare,  # noqa: PLW1509 - it takes no lock
-                )
-            except FileNotFoundError:
-                raise CommandFailed(
-                    bound, _NO_PROGRAM, "no such program", hint="util-linux"
-                ) from None
-            try:
-                _read(process, on_output, timeout)
-            except subprocess.TimeoutExpired:
-                raise _late(process, argv, timeout, hint) from None
-            finally:
-                _end(process)
-            errors.seek(0)
-            output = errors.read().decode(errors="replace")
+        try:
+            process = subprocess.Popen(
+                bound,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,  # SELinux denies a confined program our files
+                env=_host_environment(),
+                pass_fds=descriptors,
+                preexec_fn=prepare,  # noqa: PLW1509 - it takes no lock
+            )
+        except FileNotFoundError:
+            raise CommandFailed(bound, _NO_PROGRAM, "no such program", hint="util-linux") from None
+        try:
+            output = _read(process, on_output, timeout)
+        except subprocess.TimeoutExpired:
+            raise _late(process, argv, timeout, hint) from None
+        finally:
+            _end(process)
         if process.returncode:
             raise CommandFailed(argv, process.returncode, output, hint=hint)
 
 
-def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], idle: float) -> None:
-    """Hand on the output until the program ends; TimeoutExpired after ``idle`` seconds of rest."""
-    assert process.stdout is not None
+def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], idle: float) -> str:
+    """Hand on the output until the program ends, and return its errors.
+
+    Raises TimeoutExpired after ``idle`` seconds of rest.
+    """
+    assert process.stdout is not None and process.stderr is not None
+    errors = bytearray()
     traffic, moved, sampled = 0, time.monotonic(), time.monotonic()
     with selectors.DefaultSelector() as selector:
         selector.register(process.stdout, selectors.EVENT_READ)
+        selector.register(process.stderr, selectors.EVENT_READ)
         while True:
-            is_ready = bool(selector.select(min(idle / _SAMPLES, 1)))
-            chunk = os.read(process.stdout.fileno(), 4096) if is_ready else b""
-            if is_ready and not chunk:
+            chunks = _next_chunks(selector, min(idle / _SAMPLES, 1))
+            errors += chunks.get(process.stderr.fileno(), b"")
+            if not selector.get_map():
                 break
+            chunk = chunks.get(process.stdout.fileno(), b"")
             now = time.monotonic()
             moved = now if chunk else moved
             if now >= sampled + idle / _SAMPLES:
@@ -197,6 +197,16 @@ def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], id
                     raise subprocess.TimeoutExpired(process.args, idle)
             on_output(chunk.decode(errors="replace"))
     process.wait(idle)
+    return errors.decode(errors="replace")
+
+
+def _next_chunks(selector: selectors.BaseSelector, seconds: float) -> dict[int, bytes]:
+    """Return the next bytes of each pipe that is ready in time. One that has ended is dropped."""
+    chunks = {key.fd: os.read(key.fd, 4096) for key, _ in selector.select(seconds)}
+    for pipe, chunk in chunks.items():
+        if not chunk:
+            selector.unregister(pipe)
+    return chunks
 
 
 def _traffic(pid: int) -> int:

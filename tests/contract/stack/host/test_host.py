@@ -32,6 +32,14 @@ def test_programs_of_the_host_do_not_run_on_the_python_of_salt(monkeypatch):
     assert "".join(printed) == "runs\n"
 
 
+def test_a_followed_program_writes_its_errors_to_a_pipe_however_many_they_are():
+    """SELinux would give a confined program /dev/null in the place of a file."""
+    script = "exec >&-; test -p /dev/stderr && seq 50000 >&2; exit 1"
+    with pytest.raises(CommandFailed) as failure:
+        Runner().follow(["sh", "-c", script], print, timeout=120)
+    assert failure.value.output.endswith("49999\n50000")
+
+
 # --- packages ----------------------------------------------------------------------------------
 
 
