@@ -22,8 +22,11 @@ def mount(runner: Runner, root: Path) -> None:
     _discard(runner, draft)  # of a killed run
     if folder.is_mount():
         return
-    files.make_folder(folder)
-    files.make_folder(draft)
+    for point in (folder, draft):
+        files.make_folder(point)
+        # Debian's SELinux policy gives a service's folder a type on which nothing may be mounted.
+        if label := files.label(point.parent):
+            files.set_label(point, label)
     handle = os.open(folder, os.O_RDONLY)
     hidden = Path(f"/proc/{os.getpid()}/fd/{handle}")  # still reaches the files below the mount
     try:

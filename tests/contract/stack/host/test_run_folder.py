@@ -69,3 +69,18 @@ def test_an_interrupted_run_is_continued(folder, tmp_path, order):
     mount(Runner(), tmp_path)
     assert Runner().run(["findmnt", "--raw"]).stdout.count(str(folder)) == 1
     assert (folder / "vms/kept").read_text() == "old"
+
+
+def test_both_mount_points_get_the_selinux_label_of_run(folder, tmp_path):
+    label, found = "system_u:object_r:var_run_t:s0", []
+    files.set_label(folder.parent, label)
+    files.set_label(folder, "system_u:object_r:initrc_runtime_t:s0")
+
+    class Noting(Runner):
+        def run(self, argv, **options):
+            if argv[0] == "mount":
+                found.append(files.label(argv[-1]))
+            return super().run(argv, **options)
+
+    mount(Noting(), tmp_path)
+    assert found == [label, label]
