@@ -73,7 +73,7 @@ def _relocate(venv: Path, final: Path) -> None:
 def roots(release: str) -> Path:
     """Return a folder with ``bare.tar``, ``prepared.tar`` and ``apt/`` (the repository)."""
     packages = recipe.release(release)
-    suite = recipe.SUITE if packages.sles else release
+    suite = packages.suite
     shelf = recipe.SHELF_PACKAGES + packages.nas_packages
     suse = [HERE / "suse.sh", HERE.parent / "suse.py"] if packages.sles else []
     key = cache.digest(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from lab.errors import LabError
@@ -49,12 +49,14 @@ HOST_PACKAGES = (
 class Release:
     """A release of Debian, or of SLES, that nodes can have.
 
-    ``sles`` is the version of a SLES: Debian 12's programs in RPMs, see ``lab/suse.py``.
+    ``suite`` is the Debian whose programs it has. ``sles`` is the version of a SLES, which has them
+    in RPMs: see ``lab/suse.py``.
     ``renamed`` are its names of what HOST_PACKAGES and CLUSTER_PACKAGES list; ``split_off`` is in
     packages of its own there. ``test_packages`` are what the contract tests need there beyond those
     of scripts/setup.sh. ``nas_packages`` are in the repository for ``lab.nas``.
     """
 
+    suite: str
     python: str  # wheels are built for it
     split_off: tuple[str, ...] = ()
     test_packages: tuple[str, ...] = ()
@@ -75,39 +77,42 @@ class Release:
         return (*names, *self.split_off)
 
 
-RELEASES = {
-    "bookworm": Release(python="3.11"),
-    "trixie": Release(
-        python="3.13",
-        split_off=(
-            "libvirt-daemon-driver-storage-iscsi", "libvirt-daemon-driver-storage-logical",
-            "libvirt-daemon-plugin-lockd", "python3-pacemaker",
-        ),
-        # Libraries of agents that are written in Python; QEMU's screens with 3D acceleration.
-        test_packages=(
-            "python3-requests", "python3-zombie-telnetlib", "qemu-system-modules-opengl",
-        ),
-        nas_packages=("cifs-utils", "e2fsprogs", "nfs-common", "nfs-kernel-server", "samba"),
-        renamed={
-            "fence-agents": "fence-agents-ipmilan",  # all of them: 200 packages more
-            "libcapstone4": "libcapstone5", "libcurl3-gnutls": "libcurl3t64-gnutls",
-            "libfuse3-3": "libfuse3-4", "libicu72": "libicu76", "libldap-2.5-0": "libldap2",
-        } | {
-            name: f"{name}t64" for name in (
-                "libaio1", "libasound2", "libcurl4", "libdw1", "libglib2.0-0", "liborc-0.4-0",
-                "libparted2", "libpcap0.8", "libpng16-16", "libpsl5", "librdmacm1", "libsnmp40",
-                "libssh2-1", "liburcu8", "libusbredirparser1", "libvdeplug2",
-            )
-        },
+_BOOKWORM = Release(suite="bookworm", python="3.11")
+_TRIXIE = Release(
+    suite="trixie",
+    python="3.13",
+    split_off=(
+        "libvirt-daemon-driver-storage-iscsi", "libvirt-daemon-driver-storage-logical",
+        "libvirt-daemon-plugin-lockd", "python3-pacemaker",
     ),
-    "sles-15": Release(python="3.11", sles="15.7"),
-    "sles-16": Release(python="3.11", sles="16.0"),
-}  # fmt: skip
+    # Libraries of agents that are written in Python; QEMU's screens with 3D acceleration.
+    test_packages=(
+        "python3-requests", "python3-zombie-telnetlib", "qemu-system-modules-opengl",
+    ),
+    nas_packages=("cifs-utils", "e2fsprogs", "nfs-common", "nfs-kernel-server", "samba"),
+    renamed={
+        "fence-agents": "fence-agents-ipmilan",  # all of them: 200 packages more
+        "libcapstone4": "libcapstone5", "libcurl3-gnutls": "libcurl3t64-gnutls",
+        "libfuse3-3": "libfuse3-4", "libicu72": "libicu76", "libldap-2.5-0": "libldap2",
+    } | {
+        name: f"{name}t64" for name in (
+            "libaio1", "libasound2", "libcurl4", "libdw1", "libglib2.0-0", "liborc-0.4-0",
+            "libparted2", "libpcap0.8", "libpng16-16", "libpsl5", "librdmacm1", "libsnmp40",
+            "libssh2-1", "liburcu8", "libusbredirparser1", "libvdeplug2",
+        )
+    },
+)  # fmt: skip
+RELEASES = {
+    "bookworm": _BOOKWORM,
+    "trixie": _TRIXIE,
+    "sles-15": replace(_BOOKWORM, sles="15.7"),
+    "sles-16": replace(
+        _TRIXIE, sles="16.0", split_off=(*_TRIXIE.split_off, "fence-agents-sbd"), nas_packages=()
+    ),
+}
 
 # Where programs can run without nodes, see lab/chroot.py: Debian's unstable suite, too.
-CHROOTS = {name: release for name, release in RELEASES.items() if not release.sles} | {
-    "sid": RELEASES["trixie"]
-}
+CHROOTS = {"bookworm": _BOOKWORM, "trixie": _TRIXIE, "sid": _TRIXIE}
 
 
 def default_release() -> str:

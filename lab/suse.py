@@ -30,6 +30,7 @@ NAMES = {
     "qemu-utils": "qemu-tools",
 }
 # Packages without files, and what each requires: the image has their files, or another package.
+# One that the release of Debian has itself is left out.
 EMPTY = {
     "dlm-kmp-default": (),
     "e2fsprogs": (),
@@ -158,7 +159,9 @@ def repack(root: Path, out: Path) -> None:
 def _spec(bare: Path, root: Path, work: Path) -> str:
     base = installed(bare)
     new = sorted(set(installed(root)) - set(base), key=lambda each: each.name)
-    spec = [_HEAD, *map(_empty, EMPTY), *map(_pattern, PATTERNS), _users(bare, root)]
+    real = {each.suse_name for each in new}
+    empty = [name for name in EMPTY if name not in real]
+    spec = [_HEAD, *map(_empty, empty), *map(_pattern, PATTERNS), _users(bare, root)]
     shared = set().union(*(_listed(root, each) for each in base))
     known = shared.union(*(_listed(root, each) for each in new))
     for package in new:

@@ -1,7 +1,8 @@
 """From SLES 15 to SLES 16 by the commands of the manual, once the VMs are on GFS2.
 
-Both releases are stand-ins with Debian 12's programs, see ``lab/suse.py``. So the packages and the
-fence agent change, but corosync and QEMU do not, and there is neither SELinux nor SUSE's check.
+The releases are stand-ins with the programs of Debian 12 and 13, see ``lab/suse.py``. So Pacemaker,
+libvirt, QEMU and the fence agent change. Both have corosync 3, and neither has SELinux or
+SUSE's check.
 """
 
 from __future__ import annotations
