@@ -26,6 +26,26 @@ _OF_SVIRT = ("svirt_", "virt_content_t")
 # virtlockd runs as virtlogd_t in Fedora's and SUSE's policy, and has its own type in Debian's.
 _DAEMONS = ("virtlogd_t", "virtlockd_t")
 _WRITE_IN = "(dir (getattr search write add_name remove_name))"
+# Debian's policy runs the minion and kvmha's services as initrc_t, and confines what they start.
+_PROGRAMS = (
+    # virsh reads XML as /dev/stdin, or from a temporary folder through /proc/PID/root, and writes
+    # screenshots to one.
+    "(optional kvmha_virsh",
+    "  (allow virsh_t initrc_t (fifo_file (open)))",
+    "  (allow virsh_t initrc_t (dir (search)))",
+    "  (allow virsh_t initrc_t (file (read)))",
+    "  (allow virsh_t initrc_t (lnk_file (read)))",
+    f"  (allow virsh_t initrc_tmp_t {_WRITE_IN})",
+    "  (allow virsh_t initrc_tmp_t (file (create getattr open read write unlink))))",
+    # The key for migrations is made in root's ~/.ssh, and virsh's ssh reads it there.
+    "(optional kvmha_ssh",
+    "  (allow ssh_keygen_t user_home_dir_t (dir (search)))",
+    f"  (allow ssh_keygen_t ssh_home_t {_WRITE_IN})",
+    "  (allow ssh_keygen_t ssh_home_t (file (create getattr open write)))",
+    "  (allow virsh_ssh_t ssh_home_t (dir (getattr search)))",
+    "  (allow virsh_ssh_t ssh_home_t (file (getattr open read)))",
+    "  (allow virsh_t virsh_ssh_t (process (signal sigkill))))",
+)
 
 
 @dataclass(frozen=True)
@@ -106,7 +126,7 @@ def summary(wrong: Collection[Wrong]) -> str:
 
 def module(types: Types, mounts: Iterable[str]) -> tuple[str, str]:
     """Return the name and the CIL text of the policy module; the name changes with the text."""
-    text = "\n".join([*_contexts(types, mounts), *_rules(types)]) + "\n"
+    text = "\n".join([*_contexts(types, mounts), *_rules(types), *_PROGRAMS]) + "\n"
     return f"kvmha_{hashlib.sha256(text.encode()).hexdigest()[:8]}", text
 
 
