@@ -29,6 +29,7 @@ NODE_COMMANDS = {
     "storage.txt": "lsblk -f; dmsetup table; mount; lvs; vgs",
     "virsh.txt": "virsh list --all",
     "guests.txt": "tail -v -n 100 /var/log/libvirt/qemu/*.log | cat -v",
+    "denials.txt": "ausearch --input-logs --message avc,user_avc,selinux_err",
     "network.txt": "ip addr; ip route; ss -tunap",
     "serial.txt": "tail -v -n 100 /srv/*/*/serial.log | cat -v",  # last: the filesystem may hang
 }  # fmt: skip

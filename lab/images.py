@@ -144,7 +144,10 @@ def _index(repository: Path) -> None:
 def image(kind: str, release: str, kernel: Path) -> Path:
     """Return a folder with ``root.ext4`` of ``kind`` for ``kernel``, and the key to its nodes."""
     base = roots(release)
-    key = cache.digest(base.name, kernel.name, recipe.IMAGE_SIZE, OVERLAY, HERE / "qmp_buffer.c")
+    selinux = [HERE / "selinux.sh", HERE / "selinux.cil"] if recipe.release(release).selinux else []
+    key = cache.digest(
+        base.name, kernel.name, recipe.IMAGE_SIZE, OVERLAY, HERE / "qmp_buffer.c", *selinux
+    )
 
     def make(folder: Path) -> None:
         tree = folder / "tree"
@@ -162,6 +165,8 @@ def image(kind: str, release: str, kernel: Path) -> Path:
         run_logged(kind, ["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f",
                        folder / "key"])  # fmt: skip
         _authorize(tree, folder / "key.pub")
+        if selinux:
+            run_logged(kind, ["sh", HERE / "selinux.sh", tree])
         run_logged(kind, ["mke2fs", "-q", "-t", "ext4", "-m", "0", "-J", "size=16", "-N", "150000",
                        "-E", "assume_storage_prezeroed=1,root_owner=0:0", "-d", tree,
                        folder / "root.ext4", recipe.IMAGE_SIZE])  # fmt: skip

@@ -53,7 +53,8 @@ class Release:
     in RPMs: see ``lab/suse.py``.
     ``renamed`` are its names of what HOST_PACKAGES and CLUSTER_PACKAGES list; ``split_off`` is in
     packages of its own there. ``test_packages`` are what the contract tests need there beyond those
-    of scripts/setup.sh. ``nas_packages`` are in the repository for ``lab.nas``.
+    of scripts/setup.sh. ``nas_packages`` are in the repository for ``lab.nas``. With ``selinux``,
+    the nodes enforce Debian's policy: see ``lab/image/selinux.sh``.
     """
 
     suite: str
@@ -63,12 +64,14 @@ class Release:
     nas_packages: tuple[str, ...] = ()
     renamed: dict[str, str] = field(default_factory=dict)
     sles: str = ""
+    selinux: bool = False
 
     @property
     def host_packages(self) -> tuple[str, ...]:
         """Return HOST_PACKAGES as this release calls them."""
         manager = ("rpm", "zypper") if self.sles else ()
-        return tuple(self.renamed.get(name, name) for name in HOST_PACKAGES) + manager
+        policy = ("auditd", "selinux-policy-default") if self.selinux else ()
+        return tuple(self.renamed.get(name, name) for name in HOST_PACKAGES) + manager + policy
 
     @property
     def cluster_packages(self) -> tuple[str, ...]:
@@ -105,6 +108,7 @@ _TRIXIE = Release(
 RELEASES = {
     "bookworm": _BOOKWORM,
     "trixie": _TRIXIE,
+    "trixie-selinux": replace(_TRIXIE, selinux=True, nas_packages=()),
     "sles-15": replace(_BOOKWORM, sles="15.7"),
     "sles-16": replace(
         _TRIXIE, sles="16.0", split_off=(*_TRIXIE.split_off, "fence-agents-sbd"), nas_packages=()

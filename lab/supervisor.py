@@ -162,7 +162,7 @@ class Supervisor:
             f"vec0:transport=tap,ifname={tap(self.number)},depth=64,gro=1,mac={self._mac()}",
             "con=null", "con0=null,fd:1", "ssl=null",
             f"umid={self.name}", f"uml_dir={paths.root}/u",
-            "seccomp=on", "noreboot", "panic=1", "cgroup_disable=cpu", "lsm=apparmor",
+            "seccomp=on", "noreboot", "panic=1", "cgroup_disable=cpu", *self._security(),
             "initcall_blacklist=harddog_miscdev_init",  # else /dev/watchdog is not softdog's
             "softdog.nowayout=0",  # else the packaged kernel resets when SBD stops
             f"systemd.machine_id={self.number:032x}",
@@ -176,6 +176,12 @@ class Supervisor:
         if self.failed_disks:
             argv.append(f"lab.failed={','.join(sorted(self.failed_disks))}")
         return argv
+
+    def _security(self) -> list[str]:
+        """Return the kernel's words for its security module. Denials wait for auditd."""
+        if recipe.release(self._spec.release).selinux:
+            return ["lsm=selinux", "audit=1", "audit_backlog_limit=8192"]
+        return ["lsm=apparmor"]
 
     def _processor(self) -> int:
         """Return the processor on which the node boots: its kernel and its programs take turns.

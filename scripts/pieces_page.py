@@ -13,6 +13,7 @@ PATH = "tests/pieces/README.md"
 
 _SYSTEMS = {
     "": "Debian 12", "bookworm": "Debian 12", "trixie": "Debian 13", "sid": "Debian unstable",
+    "trixie-selinux": "Debian 13 with SELinux",
     "sles-15": "a stand-in for SLES 15", "sles-16": "a stand-in for SLES 16",
 }  # fmt: skip
 _HEAD = """\

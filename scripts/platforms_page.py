@@ -54,13 +54,16 @@ uses that, and never starts both. `kvmha.init` proposes the first of the cluster
 _SELINUX = """
 ## SELinux
 
-No test has run on a kernel with [SELinux](../how-to/selinux.md), so none has seen it allow or
-deny anything.
+Only the piece `selinux` runs on a kernel with [SELinux](../how-to/selinux.md). The table in
+`tests/pieces/README.md` has its result.
 
 | policy | run | only read |
 | --- | --- | --- |
 | Debian 12 | `semodule` installs and replaces kvmha's module in a policy store. `matchpathcon` \
 and `sesearch` confirm its labels and rules. Labels are written to real files. | |
+| Debian 13 | That piece: two enforcing hosts with GFS2. The policy's modules for corosync and \
+Pacemaker are off, and libvirtd and sshd are permissive. virsh, QEMU, virtlogd, virtlockd and \
+mount are confined. | |
 | SLES, Leap | nothing | openSUSE's policy of October 2024 |
 | RHEL 9 | nothing | Fedora's policy of October 2024 |
 | all | | how libvirt labels a VM's files, and how GFS2 shares labels between hosts |"""

@@ -116,7 +116,7 @@ def test_unknown_release_is_refused_wherever_it_is_named(
 ) -> None:
     refused = r"no release is called 'potato' \(hint: releases: bookworm, trixie, %s\)"
     monkeypatch.setenv("KVMHA_LAB_RELEASE", "potato")
-    with pytest.raises(LabError, match=refused % "sles-15, sles-16"):
+    with pytest.raises(LabError, match=refused % "trixie-selinux, sles-15, sles-16"):
         images.image("bare", recipe.default_release(), Path("kernel"))
     with pytest.raises(LabError, match=refused % "sid"):
         chroot.words("potato")

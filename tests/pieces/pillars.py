@@ -183,6 +183,22 @@ def ready_for_sles_16() -> Pillar:
     return cluster(2, storage=storage, libvirt=_LIBVIRT, vms=vms)
 
 
+def under_selinux() -> Pillar:
+    """Return two nodes with disk leases, and a Linux guest that migrates and has a check.
+
+    Debian's policy has no labels on OCFS2. A second GFS2 stands in for a NAS.
+    """
+    web1 = _linux("web1", 1) | {"migrate": True, "monitor": {"serial": {"max_age": "2min"}}}
+    return cluster(
+        2,
+        storage={"filesystems": [_STORE | {"type": "gfs2"}, GFS2]},
+        libvirt={**_LIBVIRT, "locking": "virtlockd"},
+        vms=[web1],
+        vm_backups={"directory": GFS2["mount"]},
+        validate={"failover": False},
+    )
+
+
 def _san(alias: str) -> Pillar:
     """Return the lab's iSCSI target, whose first disk is ``alias`` and queues without a path."""
     target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}
