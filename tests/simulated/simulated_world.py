@@ -31,6 +31,7 @@ from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.deployment.system_node_plan import survey
 from kvmha.operations.vm.listing import on_node as listing
 from kvmha.stack import node_calls
+from kvmha.stack.migration import on_node as migration
 from kvmha.stack.pillar.document import own_document
 from kvmha.stack.vms import lock
 from tests.simulated import call_log, real_modules
@@ -238,6 +239,7 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], d
         patch.object(lock, "_path", lambda vm: Path(locks, Path(vm).name)),
         patch.object(readers, "observe", lambda _, aspects, **__: node.readers__observe(aspects)),
         patch.object(node_calls, "answer", lambda _, *call: _step_of_job(node, *call, digest)),
+        patch.object(migration, "offer", lambda _, asked: node.migration__offer(to_dict(asked))),
         patch.object(listing, "_addresses", lambda *_: {}),
     ):
         opts, grains = {"id": node.host.name}, {"os": "Debian", "os_family": "Debian"}

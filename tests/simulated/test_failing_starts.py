@@ -89,17 +89,18 @@ def test_a_pinned_vm_keeps_running_too(site_with, changed, command):
 
 @pytest.mark.parametrize("other_disks", [{}, {"web1": ("vda is b.raw, but a.raw in its XML",)}])
 def test_the_status_advises_no_restart_onto_stale_disks(site_with, monkeypatch, other_disks):
-    offer, observe = Node.migration__offer, on_master._observe
+    offer, observe = Node.migration__offer, on_master._reports
 
     def with_other_disks(node, question):
         return replace(offer(node, question), other_disks=other_disks)
 
-    def with_pending_restart(*arguments):
-        seen, pending = observe(*arguments), Restarts({"web1": ("disk[vda]",)})
-        return replace(seen, nodes=tuple(replace(it, restarts=pending) for it in seen.nodes))
+    def with_pending_restart(nodes, **options):
+        (seen, offers), pending = observe(nodes, **options), Restarts({"web1": ("disk[vda]",)})
+        changed = tuple(replace(it, restarts=pending) for it in seen.nodes)
+        return replace(seen, nodes=changed), offers
 
     monkeypatch.setattr(Node, "migration__offer", with_other_disks)
-    monkeypatch.setattr(on_master, "_observe", with_pending_restart)
+    monkeypatch.setattr(on_master, "_reports", with_pending_restart)
     status = str(site_with().type("status"))
     assert "restart pending" in status
     assert ("kvmha.restart_vm web1" in status) is (not other_disks)

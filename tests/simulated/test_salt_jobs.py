@@ -12,6 +12,7 @@ LOOK = "first_look"
 @pytest.mark.parametrize(
     ("command", "expected"),
     [
+        ("status", ["report"]),
         ("vms", ["overview"]),
         ("console db1", [LOOK]),
         ("stop_vm db1 confirm=db1", [LOOK, "stop"]),

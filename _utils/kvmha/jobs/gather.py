@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from dataclasses import replace
+from functools import partial
 
 from kvmha.core import printable
 from kvmha.core.unknown import Unknown
@@ -25,28 +26,10 @@ def observe_cluster(
     all_drift: bool = False,
     is_view: bool = False,
 ) -> Snapshot:
-    """Return the ``aspects`` of all ``nodes``, or of ``names``; see ``observe`` for the options.
-
-    A host that the others report as offline may still be up, so it gets a brief chance, once in a
-    command. One that is ``needed`` gets the full wait. So does a member, except with ``is_view``
-    once a node with quorum has answered.
-    """
-    absent = nodes.master.run.absent
-
-    def waits(answers: Mapping[str, ObservedNode | Unknown]) -> dict[str, Wait]:
-        seen = snapshot_of(nodes, answers)
-        offline = set(seen.offline if seen.quorate_view else absent) if answers else set()
-        skipped = {it for it in offline if nodes.master.run.skips_fenced and is_fenced(seen, it)}
-        gone = (name for name in (offline & absent) | skipped if not seen.is_member(name))
-        return (
-            dict.fromkeys(nodes.minions if is_view and seen.quorate_view else (), Wait.LONGER)
-            | dict.fromkeys(offline - {*needed}, Wait.BRIEFLY)
-            | dict.fromkeys(gone, Wait.NO)
-        )
-
+    """Return the ``aspects`` of all ``nodes``, or of ``names``; see ``observe`` and ``waits``."""
     asked, now = nodes.minions if names is None else names, nodes.master.world.now()
     answers = nodes.try_until(
-        waits,
+        partial(waits, nodes, needed=needed, is_view=is_view),
         asked,
         observe,
         frozenset(aspects),
@@ -57,6 +40,30 @@ def observe_cluster(
     seen = snapshot_of(nodes, answers)
     remember_absent(nodes, seen, asked)
     return replace(seen, time=now)
+
+
+def waits(
+    nodes: Nodes,
+    answers: Mapping[str, ObservedNode | Unknown],
+    *,
+    needed: Collection[str] = (),
+    is_view: bool = False,
+) -> dict[str, Wait]:
+    """Return the nodes that need not get the full wait, given the ``answers`` so far.
+
+    A host that the others report as offline may still be up, so it gets a brief chance, once in a
+    command. One that is ``needed`` gets the full wait. So does a member, except with ``is_view``
+    once a node with quorum has answered.
+    """
+    seen, absent = snapshot_of(nodes, answers), nodes.master.run.absent
+    offline = set(seen.offline if seen.quorate_view else absent) if answers else set()
+    skipped = {it for it in offline if nodes.master.run.skips_fenced and is_fenced(seen, it)}
+    gone = (name for name in (offline & absent) | skipped if not seen.is_member(name))
+    return (
+        dict.fromkeys(nodes.minions if is_view and seen.quorate_view else (), Wait.LONGER)
+        | dict.fromkeys(offline - {*needed}, Wait.BRIEFLY)
+        | dict.fromkeys(gone, Wait.NO)
+    )
 
 
 def remember_absent(nodes: Nodes, seen: Snapshot, asked: Collection[str]) -> None:

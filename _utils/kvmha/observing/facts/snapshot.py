@@ -155,6 +155,11 @@ class ObservedNode:
         tests = (it for it in (self.storage, self.filesystems) if not isinstance(it, Unknown))
         return {at: why for it in tests for at, why in it.failing.items() if self.has_mounted(at)}
 
+    @property
+    def is_responsive(self) -> bool:
+        """False if libvirt or a filesystem may hang here."""
+        return self.is_quorate and not self.unknown(Aspect.HYPERVISOR) and not self.failing_mounts
+
 
 @dataclass(frozen=True)
 class Snapshot:

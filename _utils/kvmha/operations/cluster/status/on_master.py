@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import serialize
@@ -15,7 +16,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.master_pillar import doubtful
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.facts.figures import Figures
-from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.checks import status as status_of
 from kvmha.observing.readers import agents as readers_agents
 from kvmha.observing.readers.figures import figures
@@ -25,6 +26,9 @@ from kvmha.observing.views.explain import Placement
 from kvmha.operations.cluster.status import on_node
 from kvmha.operations.cluster.status.deleted import deleted_vms
 from kvmha.operations.vm.migration.starts import failing_failovers
+from kvmha.stack.migration.offers import Offer
+
+_DRIFT = frozenset({Aspect.COMPARISON, Aspect.SETTINGS})
 
 
 def observe(
@@ -35,7 +39,10 @@ def observe(
     drift: bool | str = False,
 ) -> dict[str, Any]:
     """Return the cluster as its nodes see it now: see ``kvmha_master.observe``."""
-    return dict(serialize.to_dict(_observe(master, spec, silent, LOCAL if light else USUAL, drift)))
+    nodes, aspects = Nodes.of(master, *master.cluster(spec), silent), LOCAL if light else USUAL
+    aspects = aspects | _DRIFT if drift else aspects
+    snapshot = gather.observe_cluster(nodes, aspects, all_drift=drift == "all", is_view=True)
+    return dict(serialize.to_dict(snapshot))
 
 
 def status(
@@ -53,9 +60,12 @@ def status(
     except KvmhaError as error:
         known = {}
         troubles.append(str(error))
-    snapshot = _observe(master, spec, silent, USUAL, drift)
     nodes = Nodes.of(master, *master.cluster(spec), silent)
-    failing = failing_failovers(nodes, cluster, snapshot, snapshot.places if drift else ())
+    if drift:
+        snapshot, offers = _reports(nodes, all_drift=drift == "all")
+        failing = failing_failovers(nodes, cluster, snapshot, snapshot.places, offers)
+    else:
+        snapshot, failing = gather.observe_cluster(nodes, USUAL, is_view=True), []
     on_other_disks = [problem.place for problem in failing if problem.code == "VM_DISKS_DIFFER"]
     deleted = deleted_vms(master, cluster, snapshot)
     cluster_status = status_of(cluster, snapshot, known, deleted, on_other_disks)
@@ -129,13 +139,20 @@ def host_figures(master: Master) -> dict[str, Figures]:
     return {node: it for node, it in answers.items() if isinstance(it, Figures)}
 
 
-def _observe(
-    master: Master,
-    spec: dict[str, Any] | None,
-    silent: float,
-    aspects: frozenset[Aspect],
-    drift: bool | str,
-) -> Snapshot:
-    nodes = Nodes.of(master, *master.cluster(spec), silent)
-    aspects = aspects | {Aspect.COMPARISON, Aspect.SETTINGS} if drift else aspects
-    return gather.observe_cluster(nodes, aspects, all_drift=drift == "all", is_view=True)
+def _reports(nodes: Nodes, *, all_drift: bool) -> tuple[Snapshot, dict[str, Offer]]:
+    """Return the cluster with its drift, and the offers that came in the same job."""
+
+    def facts(answers: Mapping[str, on_node.Report | Unknown]) -> dict[str, ObservedNode | Unknown]:
+        return {name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()}
+
+    def waits(answers: Mapping[str, on_node.Report | Unknown]) -> dict[str, Wait]:
+        return gather.waits(nodes, facts(answers), is_view=True)
+
+    now, arguments = nodes.master.world.now(), (USUAL | _DRIFT, nodes.deadline, all_drift)
+    answers = nodes.try_until(waits, nodes.minions, on_node.report, *arguments)
+    seen = gather.snapshot_of(nodes, facts(answers))
+    gather.remember_absent(nodes, seen, nodes.minions)
+    offers = {
+        name: it.offer for name, it in answers.items() if not isinstance(it, Unknown) and it.offer
+    }
+    return replace(seen, time=now), offers

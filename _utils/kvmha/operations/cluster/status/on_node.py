@@ -1,14 +1,43 @@
-"""Asking Pacemaker's scheduler why a resource is where it is."""
+"""A node's answers for the status, and to the question why a resource is where it is."""
 
 from __future__ import annotations
 
+from contextlib import suppress
+from dataclasses import dataclass
+
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
+from kvmha.observing.facts.aspects import Aspect, known
+from kvmha.observing.facts.snapshot import ObservedNode
+from kvmha.observing.readers import on_node as readers
 from kvmha.observing.views.explain import Explanation, Placement, explain
+from kvmha.stack.migration import on_node as migration
+from kvmha.stack.migration.offers import Offer, Question
 from kvmha.stack.node_calls import Minion, NodeContext, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources.transition import simulation
+
+
+@dataclass(frozen=True)
+class Report:
+    """The facts of a ``node``, and its ``offer`` to start the VMs that run."""
+
+    node: ObservedNode
+    offer: Offer | None = None
+
+
+@looks
+def report(minion: Minion, aspects: frozenset[Aspect], seconds: float, all_drift: bool) -> Report:
+    """Answer both questions of the status in one Salt job; see ``observe`` for the arguments."""
+    node = readers.observe(minion, aspects, seconds=seconds, all_drift=all_drift)
+    if (crm := known(node.crm)) and node.is_responsive:
+        with suppress(Exception):  # the master asks for an offer that it lacks, and gets the error
+            here = minion.as_node()
+            vms = tuple(vm.name for vm in here.cluster.vms if crm.resources.get(vm.resource))
+            if vms:
+                return Report(node, migration.offer(here, Question(vms, compares_disks=True)))
+    return Report(node)
 
 
 def explained(runner: Runner, vm: str, here: str = "") -> Placement:

@@ -11,11 +11,10 @@ from kvmha.core.unknown import Unknown
 from kvmha.jobs.job import Job
 from kvmha.jobs.nodes import Nodes
 from kvmha.model.cluster import ClusterSpec
-from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.vm.migration.moves import failing_starts
 from kvmha.stack.migration import on_node
-from kvmha.stack.migration.offers import Offers, Question, known
+from kvmha.stack.migration.offers import Offer, Offers, Question, known
 from kvmha.stack.vms.domain.disk_differences import BEFORE_RESTART
 
 
@@ -51,11 +50,16 @@ def failing_returns(job: Job, nodes: Collection[str]) -> list[Problem]:
 
 
 def failing_failovers(
-    nodes: Nodes, spec: ClusterSpec, snapshot: Snapshot, vms: Collection[str]
+    nodes: Nodes,
+    spec: ClusterSpec,
+    snapshot: Snapshot,
+    vms: Collection[str],
+    offered: Mapping[str, Offer] | None = None,
 ) -> list[Problem]:
     """Return those of ``vms`` that no other host could start, or only with other disks.
 
-    A VM that may run on no other host is judged on its own.
+    A VM that may run on no other host is judged on its own. A node is not asked again if it has
+    ``offered`` an answer for all of them.
     """
     usable = [it.name for it in spec.nodes if snapshot.is_member(it.name)]
     targets = {}
@@ -65,8 +69,14 @@ def failing_failovers(
             targets[vm.name] = tuple(it for it in others if not snapshot.is_parked(it)) or hosts
     if not targets:
         return []
-    question = Question(tuple(targets), compares_disks=True)
-    offers = nodes.try_each(_responsive(snapshot, usable), on_node.offer, question)
+    names = _responsive(snapshot, usable)
+    offers: dict[str, Offer | Unknown] = {
+        node: it
+        for node, it in (offered or {}).items()
+        if node in names and targets.keys() <= it.starts.keys()
+    }
+    if rest := [node for node in names if node not in offers]:
+        offers |= nodes.try_each(rest, on_node.offer, Question(tuple(targets), compares_disks=True))
     stranded = (
         Problem(vm, f"would not start after a failure, {_text(reasons)}", code="VM_STRANDED")
         for vm, reasons in failing_starts(spec, offers, targets).items()
@@ -75,12 +85,7 @@ def failing_failovers(
 
 
 def _responsive(snapshot: Snapshot, names: Collection[str]) -> list[str]:
-    """Leave out the nodes on which libvirt or a filesystem may hang."""
-    return [
-        node.name
-        for node in map(snapshot.node, sorted(names))
-        if node.is_quorate and not node.unknown(Aspect.HYPERVISOR) and not node.failing_mounts
-    ]
+    return [name for name in sorted(names) if snapshot.node(name).is_responsive]
 
 
 def _other_disks(offers: Offers) -> Iterator[Problem]:
