@@ -1,4 +1,4 @@
-"""Run drills and report their results."""
+"""Run drills and the acceptance test, and report their results."""
 
 import sys
 from typing import Any
@@ -14,6 +14,46 @@ __context__: dict[str, Any]
 __opts__: dict[str, Any]
 __virtual__ = virtual(globals())
 _LEAST_SILENT = 5.0  # seconds: with less, a drill takes healthy nodes for fenced
+
+
+@typed
+def acceptance_test(
+    confirm: str = "",
+    test: bool = False,
+    allow: str | dict[str, Any] = "",
+    again: bool = False,
+    minion: str = "",
+) -> dict[str, Any]:
+    """Prove the cluster with a small VM of its own, and write the verdicts to one page.
+
+    Checks the plan, maintenance, live migration, snapshots, backups, the fencing of each host, and
+    the loss of a link and of the SAN. Deploys nothing. The same command continues a test that was
+    interrupted or has failed. Exits with 1 if a check has failed; a skipped check does not count.
+
+    :param str confirm: The cluster's name. Required to run the test.
+    :param bool test: Only show the checks, and what they interrupt. Default: False.
+    :param allow: With ``resource_restart``, also run the checks that fence hosts or restart VMs.
+    :param bool again: Also repeat the checks that have passed. Default: False.
+    :param str minion: A node whose pillar is used; needed with several clusters.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt-run kvmha.acceptance_test allow=resource_restart test=True
+        salt-run kvmha.acceptance_test allow=resource_restart confirm=alpha
+    """
+    from kvmha.operations.cluster.acceptance import on_master as acceptance
+    from kvmha.operations.cluster.acceptance import page
+
+    options: dict[str, Any] = {"confirm": confirm, "test": test, "allow": allow, "again": again}
+    answer = answer_of(__opts__, acceptance.apply, None, minion, **options)
+    status = exit_status(__context__, "changes" in answer or answer.get("verdict") == "passed")
+    if "problems" in answer or not is_for_people(__opts__, "acceptance_test"):
+        return status | answer
+    if "changes" in answer:
+        return status | {"plan": Plan.from_dict(answer).text()}
+    return status | {"text": page.text(answer)}
 
 
 @typed

@@ -62,6 +62,7 @@ class Host:
     needs_reboot: bool = False
     update_fails: bool = False
     migrations_fail: bool = False
+    cannot_be_fenced: bool = False
     pauses_backups: bool = False
     tasks: dict[str, str] = field(default_factory=dict)  # VM -> kind
     nowayout: str = ""

@@ -41,6 +41,7 @@ from kvmha.stack.pacemaker import archive
 from kvmha.stack.pacemaker.cib import document
 from kvmha.stack.pacemaker.transitions import Transition
 from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.acceptance_vm import NAME as ACCEPTANCE_VM
 from kvmha.stack.resources.system_standby import without_node
 from kvmha.stack.services import desired_restarts
 from kvmha.stack.stages.stages import steps
@@ -206,8 +207,11 @@ class Node:
     def migration__offer(self, question: Answer) -> Offer:
         facts, here = recorded("libvirt_migration.facts"), self.host.domains
         domains = recorded("libvirt_migration.running")["domains"]
+        views = dict(facts["vms"])
+        if any(vm.name == ACCEPTANCE_VM for vm in self.spec.vms):  # the same guest as db1's
+            views[ACCEPTANCE_VM], domains = views["db1"], domains | {ACCEPTANCE_VM: domains["db1"]}
         own = {
-            "vms": {vm: view | {"runs": vm in here} for vm, view in facts["vms"].items()},
+            "vms": {vm: view | {"runs": vm in here} for vm, view in views.items()},
             "domains": {vm: domains[vm] for vm in question["live"] if vm in here},
             "peers": dict.fromkeys(question["targets"], ""),
         }

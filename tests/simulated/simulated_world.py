@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import inspect
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import count
 from pathlib import Path
@@ -31,10 +31,12 @@ from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.deployment.system_node_plan import survey
 from kvmha.operations.vm.listing import on_node as listing
 from kvmha.stack import node_calls
+from kvmha.stack.pillar.document import digest as digest_of
 from kvmha.stack.pillar.document import own_document
 from kvmha.stack.vms import lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
+from tests.simulated.simulated_acceptance import NodeWithAcceptance
 from tests.simulated.simulated_backups import NodeWithBackups
 from tests.simulated.simulated_clones import NodeWithClones
 from tests.simulated.simulated_fencing import NodeWithFencing
@@ -56,6 +58,7 @@ _ANSWERS: dict[tuple[str, str], dict[str, Any]] = {}
 
 
 class Minion(
+    NodeWithAcceptance,
     NodeWithFencing,
     NodeWithNetworkWork,
     NodeWithNotifications,
@@ -200,7 +203,8 @@ class SimulatedWorld:
             return {"ret": True, "retcode": 0}
         if kwargs.get("spec") and self.pillars[name]["kvmha"] != self.document:
             self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does
-        node = Minion(self.cluster, self.cluster.hosts[name], self.pillars[name], fresh, self.keys)
+        pillar = _as_the_job_sees(self.pillars[name], function, kwargs)
+        node = Minion(self.cluster, self.cluster.hosts[name], pillar, fresh, self.keys)
         if call_log.is_changing(function):
             return _answer(node, function, kwargs)
         # Kills repeat most questions, so an answer is kept for the state in which it was given.
@@ -213,6 +217,16 @@ class SimulatedWorld:
             beats = dict.fromkeys(node.host.domains - self.cluster.hung, int(self.cluster.time))
             return reply | {"ret": {"result": reply["ret"]["result"] | {"heartbeats": beats}}}
         return reply
+
+
+def _as_the_job_sees(pillar: dict[str, Any], function: str, kwargs: dict[str, Any]) -> Any:
+    """Return ``pillar``; for the jobs of an acceptance test, with its VM."""
+    if function.startswith("kvmha_job.") and kwargs.get("spec") not in ("", None):
+        with suppress(KvmhaError):  # the call itself fails
+            if digest_of(own_document(pillar)) != kwargs["spec"]:
+                document = node_calls.Minion(pillar=pillar, digest=kwargs["spec"]).document
+                return pillar | {"kvmha": dict(document)}
+    return pillar
 
 
 def _answer(node: Node, function: str, kwargs: dict[str, Any]) -> dict[str, Any]:

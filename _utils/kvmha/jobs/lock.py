@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import fcntl
 import os
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO
 from urllib.parse import quote
@@ -51,6 +52,22 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
             hint="repeat the command when that job has finished, or has begun a long copy that "
             "salt-run kvmha.tasks lists; salt-run kvmha.watch shows the cluster meanwhile",
         )
+
+
+@contextmanager
+def only_one(master: Master, cluster: ClusterSpec, name: str, job: str) -> Iterator[None]:
+    """Keep a second ``job`` out of the block, in which tasks unlock the cluster; else Refused."""
+    path = _path(master, cluster).with_suffix(f".{name}")
+    files.make_folder(path.parent, mode=0o700)
+    with files.opened(path, "append") as stream:
+        try:
+            fcntl.lockf(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except (BlockingIOError, PermissionError):
+            raise Refused(
+                f"cluster {cluster.cluster.name} is busy with {job}; nothing was changed",
+                hint="wait for its end; salt-run kvmha.watch shows the cluster meanwhile",
+            ) from None
+        yield
 
 
 def wait_until_idle(master: Master, cluster: ClusterSpec, ask: Callable[[], Iterable[str]]) -> None:

@@ -27,7 +27,7 @@ from kvmha.model.rule_helpers import known
 from kvmha.model.vms import Vm
 from kvmha.stack.host.homes import housed
 from kvmha.stack.pillar import load_own
-from kvmha.stack.pillar.document import own_document, secrets_of
+from kvmha.stack.pillar.document import PillarDiffers, digest, own_document, secrets_of
 
 if typing.TYPE_CHECKING:
     from kvmha.stack.host.platforms import Platform
@@ -75,7 +75,7 @@ class Minion:
         Raises PillarDiffers if it is still another one then.
         """
         try:
-            return own_document(self.pillar, self.digest or None)
+            return self._with_digest()
         except KvmhaError:
             if not (self.digest and self.opts.get("master_uri")):
                 raise
@@ -83,7 +83,21 @@ class Minion:
 
         self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
         renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
-        return own_document(self.pillar, self.digest)
+        return self._with_digest()
+
+    def _with_digest(self) -> Mapping[str, Any]:
+        """In an acceptance test, the master's document has one more VM. See ADR 105."""
+        try:
+            return own_document(self.pillar, self.digest or None)
+        except PillarDiffers:
+            from kvmha.stack.pillar.acceptance_vm import with_acceptance_vm  # noqa: PLC0415
+
+            with suppress(KvmhaError):  # an outdated pillar may be invalid
+                cluster = load_own(self.pillar, rules=False)
+                extended = with_acceptance_vm(own_document(self.pillar), cluster)
+                if digest(extended) == self.digest:
+                    return extended
+            raise
 
     def as_node(self) -> NodeContext:
         """Return the node in the minion's own pillar: a caller's document could name any file."""

@@ -47,7 +47,7 @@ def facts(
             without_secrets(document), lambda text: HIDDEN if sets_secret(text) else text
         ),
         "derived": [*timeouts.node_notes(spec), *timeouts.cluster_notes(spec)],
-        "names": dict(_names(spec)),
+        "names": dict(names_of(spec)),
     }
 
 
@@ -70,7 +70,7 @@ def text(
     }
     body = "\n\n".join(f"== {title}\n{part.rstrip()}" for title, part in parts.items() if part)
     head = f"kvmha support report, {utc(now)}\n{_REPLACED if anonymous else _NAMED}"
-    return f"{head}\n\n{_anonymized(body, content.get('names', {})) if anonymous else body}\n"
+    return f"{head}\n\n{anonymized(body, content.get('names', {})) if anonymous else body}\n"
 
 
 def _yaml(document: Any) -> str:
@@ -85,17 +85,22 @@ def _nodes(answers: Mapping[str, Mapping[str, Any] | None]) -> Iterator[str]:
     for node, answer in answers.items():
         if node not in versions:
             yield f"{node}: {answer['error'] if answer else 'no response'}"
-    rows = []
+    rows = list(version_rows(versions))
+    yield from table(rows) if rows else ()
+
+
+def version_rows(versions: Mapping[str, Mapping[str, Any]]) -> Iterator[tuple[str, str]]:
+    """Yield each component in the nodes' ``versions``, and its version."""
     for name in dict.fromkeys(name for answer in versions.values() for name in answer):
         by_version: dict[str, list[str]] = {}
         for node, answer in versions.items():
             by_version.setdefault(str(answer.get(name, "not installed")), []).append(node)
         texts = [f"{version} ({', '.join(nodes)})" for version, nodes in by_version.items()]
-        rows.append((name, "; ".join(texts) if len(by_version) > 1 else next(iter(by_version))))
-    yield from table(rows) if rows else ()
+        yield name, "; ".join(texts) if len(by_version) > 1 else next(iter(by_version))
 
 
-def _names(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
+def names_of(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
+    """Yield each name of the site, and the word that stands for it in an anonymous report."""
     yield spec.cluster.name, "CLUSTER"
     for number, disk in enumerate(paths(spec), 1):
         yield disk, f"DISK{number}"
@@ -118,7 +123,7 @@ def _numbered(prefix: str, names: Sequence[str] | Mapping[str, Any]) -> Iterator
     return ((name, f"{prefix}{number}") for number, name in enumerate(names, 1))
 
 
-def _anonymized(report: str, names: Mapping[str, str]) -> str:
+def anonymized(report: str, names: Mapping[str, str]) -> str:
     """Return ``report`` without ``names``, and without users, other addresses and URLs."""
     report = _USER.sub(r"\1USER", report)
     longest_first = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))

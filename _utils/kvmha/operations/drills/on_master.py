@@ -71,11 +71,13 @@ def run(
     silent: float = 0,
     spec: dict[str, Any] | None = None,
     allow: AllowanceLike = "",
+    drift: bool = True,
 ) -> dict[str, Any]:
     """Run the drill ``name``; return ``record`` (see ``drills.record``), its ``path``.
 
     ``silent`` replaces ``deadlines.check``. ``allow`` is a limit, and never replaces ``confirm``.
     With ``test``, or after a refusal, nothing is touched: see ``plan`` and ``problems``.
+    Without ``drift``, the caller has compared the cluster with the pillar.
     """
     pillar, cluster = master.cluster(spec)
     drill = scenarios.all_of(cluster).get(name)
@@ -97,7 +99,8 @@ def run(
     nodes = Nodes.of(master, pillar, cluster)
     if silent:
         nodes = replace(nodes, deadline=float(silent), patience=max(float(silent), nodes.patience))
-    snapshot = gather.observe_cluster(nodes, {*_WATCHED, Aspect.SETTINGS, Aspect.COMPARISON})
+    compared = {Aspect.COMPARISON} if drift else set()
+    snapshot = gather.observe_cluster(nodes, {*_WATCHED, Aspect.SETTINGS, *compared})
     refused = preflight.refusals(
         setting,
         snapshot,

@@ -111,14 +111,14 @@ def files_beside(spec: Mapping[str, Any], pillar: Mapping[str, Any]) -> Iterator
 
     The other parts of a document are written to files that kvmha itself names.
     """
-    known = set(_texts(pillar))
-    for text in _texts([spec.get(part) for part in _OF_FILES]):
+    known = set(texts_in(pillar))
+    for text in texts_in([spec.get(part) for part in _OF_FILES]):
         is_device = text.startswith("/dev/") and ".." not in text.split("/")
         if text.startswith("/") and not is_device and text not in known:
             yield text
 
 
-def _texts(data: Any) -> Iterator[str]:
+def texts_in(data: Any) -> Iterator[str]:
     """Yield all values of plain data that are text, however deep."""
     waiting, seen = [data], set()
     while waiting:

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-import jinja2
 from markupsafe import Markup
 
 from kvmha.core.values import utc
 from kvmha.observing.facts.aspects import known
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.views.page import key, style, template, topology, wording
+from kvmha.observing.views.page import key, template, topology, wording
 from kvmha.observing.views.page.overview import Overview
 from kvmha.observing.views.page.shapes import Element, svg
+from kvmha.observing.views.page.template import filled
 from kvmha.observing.views.page.topology import Scene
 
 _VMS = 12  # that are shown unfolded, or all that need attention
@@ -112,11 +112,3 @@ def node_rows(snapshot: Snapshot, vips: Iterable[str], scene: Scene) -> list[dic
 def inline(drawing: Element) -> Markup:
     """Return ``drawing`` as part of a page."""
     return Markup(svg(drawing))
-
-
-def filled(source: str, **values: Any) -> str:
-    """Return the template with its values, each escaped; a value it wants and has not is a bug."""
-    environment = jinja2.Environment(
-        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
-    )
-    return environment.from_string(source).render(style=Markup(style.page()), **values)

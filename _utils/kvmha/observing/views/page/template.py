@@ -6,6 +6,13 @@ in a file would be there when installed by pip and absent when served by the mas
 
 from __future__ import annotations
 
+from typing import Any
+
+import jinja2
+from markupsafe import Markup
+
+from kvmha.observing.views.page import style
+
 MACROS = """\
 {% macro table(caption, heads, rows, kind="stacked", number=()) %}
 <table role="table" class="{{ kind }}"><caption>{{ caption }}</caption>
@@ -118,3 +125,11 @@ STATUS = (
 </body></html>
 """
 )
+
+
+def filled(source: str, **values: Any) -> str:
+    """Return the template with its values, each escaped; a value it wants and has not is a bug."""
+    environment = jinja2.Environment(
+        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
+    )
+    return environment.from_string(source).render(style=Markup(style.page()), **values)

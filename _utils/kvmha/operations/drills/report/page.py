@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.observing.views.page import key, topology, wording
-from kvmha.observing.views.page.html import HEADS, besides, filled, inline, node_rows
+from kvmha.observing.views.page.html import HEADS, besides, inline, node_rows
+from kvmha.observing.views.page.template import filled
 from kvmha.observing.views.page.topology import Scene
 from kvmha.operations.drills.record import Record
 from kvmha.operations.drills.report import bars, facts, lanes, template
