@@ -159,6 +159,8 @@ FURTHER = (
           live(tiers=REST, monitors=REST, migration=REST), _BREADTH),
     Piece("fencing", "IPMI and SBD; writers lose a host", live(fencing=REST, writers=REST),
           _BREADTH),
+    Piece("acceptance", "the acceptance test with broken fencing, and after the repair",
+          live(acceptance=REST), Site(pillars.lived_in(vm_backups={"directory": "/srv/fast"}))),
     Piece("drills-hosts", "drills that cost a host",
           live(drills=["[partition3_fencing]", "[freeze]", "[power_off]", "[crash_dc]"]), _BREADTH),
     Piece("drills-others", "all other drills, their refusals, and each fault by itself",

@@ -207,9 +207,9 @@ class Node:
     def migration__offer(self, question: Answer) -> Offer:
         facts, here = recorded("libvirt_migration.facts"), self.host.domains
         domains = recorded("libvirt_migration.running")["domains"]
-        views = dict(facts["vms"])
+        views, domains = dict(facts["vms"]), domains | {ACCEPTANCE_VM: domains["db1"]}
         if any(vm.name == ACCEPTANCE_VM for vm in self.spec.vms):  # the same guest as db1's
-            views[ACCEPTANCE_VM], domains = views["db1"], domains | {ACCEPTANCE_VM: domains["db1"]}
+            views[ACCEPTANCE_VM] = views["db1"]
         own = {
             "vms": {vm: view | {"runs": vm in here} for vm, view in views.items()},
             "domains": {vm: domains[vm] for vm in question["live"] if vm in here},

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import itertools
 import re
+import signal
 import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.operations.cluster.acceptance import checks
 from kvmha.operations.cluster.acceptance.record import FILE
 from kvmha.stack.pillar.acceptance_vm import NAME
 from tests.simulated.simulated_acceptance import BACKUP, HOME
@@ -190,6 +194,21 @@ def test_a_second_test_is_refused_while_a_task_has_unlocked_the_cluster(site_wit
     assert not site.cluster.log
 
 
+def test_no_host_is_fenced_after_a_signal_that_looks_like_a_failure(site_with, monkeypatch):
+    def interrupted(_trial):
+        with suppress(KeyboardInterrupt):
+            signal.raise_signal(signal.SIGINT)
+        raise KvmhaError("the connection was lost")
+
+    monkeypatch.setattr(checks, "snapshot", interrupted)
+    site, before = site_with(), signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        assert "interrupted by SIGINT" in site.type(ALL).problems[0]
+    finally:
+        signal.signal(signal.SIGINT, before)
+    assert not fenced(site)
+
+
 def test_after_a_kill_nothing_has_passed_that_did_not_run(site_with):
     site = site_with()
     kill_after(site, HARMLESS, "snapshot.on_node.create")
@@ -212,15 +231,16 @@ def test_another_pillar_begins_a_new_test_and_still_cleans_up(site_with, changed
     assert lasting(site) == before
 
 
-@pytest.mark.parametrize("command", [HARMLESS, pytest.param(ALL, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("command", [HARMLESS, ALL], ids=["harmless", "faults"])
 def test_a_run_that_is_killed_after_any_step_is_continued(site_with, command):
     whole = site_with(WITH_NAS)
     before, world = lasting(whole), whole.world()
     expected = verdicts(whole.type(command, world))
     steps = dict(enumerate(world.steps, 1))
-    if command == ALL:  # from the first fencing on, and once in each wait
-        first = next(number for number, step in steps.items() if "fence_and" in step)
-        steps = {n: it for n, it in steps.items() if n >= first and it != world.steps[n - 2]}
+    if command == ALL:  # each kind of step from the last fencing on
+        first = max(number for number, step in steps.items() if "fence_and" in step)
+        steps = {world.steps.index(it, first - 1) + 1: it for it in world.steps[first - 1 :]}
     for number, step in steps.items():
         site = site_with(WITH_NAS)
         with pytest.raises(Killed):

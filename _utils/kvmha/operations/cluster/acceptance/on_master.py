@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 import kvmha
-from kvmha.core import files, printable, secrets, serialize
+from kvmha.core import files, printable, secrets, serialize, signals
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused, shown_urls
 from kvmha.core.plan import Action, Change, Disruption, Plan
@@ -174,12 +174,14 @@ def _run(trial: Trial, check: Check) -> Result:
     master = trial.master
     master.progress(f"check: {check.title}")
     began = master.world.clock()
-    try:
-        found = check.act(trial)
-    except checks.Interrupted:
-        raise KvmhaError("interrupted by a signal") from None
-    except KvmhaError as error:
-        found = Found(error=str(error))
+    found = None
+    with signals.noted() as received, suppress(checks.Interrupted):
+        try:
+            found = check.act(trial)
+        except KvmhaError as error:
+            found = Found(error=str(error))
+    if received or not found:  # a signal can look like a failure, after which the test would go on
+        raise KvmhaError("interrupted by a signal")
     verdict, error_text = FAILED if found.error else PASSED, _without_secrets(master, found.error)
     master.progress(f"  {verdict}")
     return Result(
