@@ -216,7 +216,7 @@ def _facts(nodes: Nodes, since: float) -> dict[str, Any]:
     if silent := [node for node in answers if node not in known]:
         versions["unknown for"] = ", ".join(silent)
     audits = nodes.try_each(nodes.minions, on_node.audit, since)
-    unknown = Audit("unknown, because the host did not tell")
+    unknown = Audit("unknown, because the host did not report it")
     return {
         "versions": versions | dict(version_rows(known)),
         "audits": {node: it if isinstance(it, Audit) else unknown for node, it in audits.items()},

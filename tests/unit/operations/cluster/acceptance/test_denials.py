@@ -7,7 +7,7 @@ from kvmha.operations.cluster.acceptance.record import Audit, Denial
 
 LINE = (
     'type=AVC msg=audit({}.123:456): avc:  denied  {{ read write }} for  pid=7 comm="qemu"'
-    ' path="/srv/vmstore/db1/disk0.raw" dev="dm-1" ino=5 scontext=system_u:system_r:svirt_t:s0:c1,c2'
+    ' path="/srv/vmstore/db1/disk0.raw" ino=5 scontext=system_u:system_r:svirt_t:s0:c1,c2'
     " tcontext=system_u:object_r:unlabeled_t:s0 tclass=file permissive=0\n"
 )
 
