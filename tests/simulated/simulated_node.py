@@ -208,7 +208,7 @@ class Node:
         facts, here = recorded("libvirt_migration.facts"), self.host.domains
         domains = recorded("libvirt_migration.running")["domains"]
         views, domains = dict(facts["vms"]), domains | {ACCEPTANCE_VM: domains["db1"]}
-        if any(vm.name == ACCEPTANCE_VM for vm in self.spec.vms):  # the same guest as db1's
+        if ACCEPTANCE_VM in (*question["live"], *(vm.name for vm in self.spec.vms)):  # like db1
             views[ACCEPTANCE_VM] = views["db1"]
         own = {
             "vms": {vm: view | {"runs": vm in here} for vm, view in views.items()},
