@@ -22,6 +22,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.fencing_history import NodeFencing
 from kvmha.operations.cli.completion import Names
+from kvmha.operations.cluster.acceptance import record as acceptance
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
 from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
@@ -102,6 +103,9 @@ def of_the_master(samples):
     migration.apply(master)
     drift.note_deployment(master)
     stop = cluster_wide._Stop(TIME, ("dlm:protocol",), ("web1",), "cluster alpha", "pillar:1")
+    check = acceptance.Result("fencing-ha-host1", "Fencing", "passed", downtimes={"web1": 31.0})
+    denial = acceptance.Denial("virsh_t", "var_run_t", "file", "write")
+    audits = {"ha-host1": acceptance.Audit("enforcing", (denial,))}
     kept = {
         "stop.json": stop,
         cluster_wide._TIMES: {stop.kind: 142},
@@ -111,6 +115,9 @@ def of_the_master(samples):
         excuses.RECORD: excuses.Excused("patch", "pillar:1", TIME, ("vm-web1",)),
         ABSENT: Absent(("ha-host2",)),
         "names.json": Names(("web1",), ("ha-host1",), ("ha-host1",)),
+        acceptance.FILE: acceptance.Record(
+            "alpha", "pillar:1", "1.2.0", TIME, (check,), maintenance="ha-host2", audits=audits
+        ),
     }
     for name, record in kept.items():
         master.keep(spec, name, record)

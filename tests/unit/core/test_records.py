@@ -33,6 +33,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.cli.completion import Names
+from kvmha.operations.cluster.acceptance import record as acceptance
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
 from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
@@ -129,6 +130,9 @@ FORMATS = {
     "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Excused)),
     ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
     "names.json": of_master("names.json", lambda s: s.cached("names.json", Names)),
+    acceptance.FILE: of_master(
+        acceptance.FILE, lambda s: s.master.record(s.spec, acceptance.FILE, acceptance.Record)
+    ),
     "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
     "deployed.json": of_master(
         "deployed.json", lambda s: s.cached(drift._DEPLOYED, drift._Deployed)
