@@ -157,7 +157,6 @@ def of_the_storage(samples):
     samples.write("note", blockdev._page(str(disk), note).rstrip(b"\0"))
 
     proof = FailoverResult("ha-host1", "ha-host2", 31.0, 4.0, 20.0, 7.0, fingerprint(spec))
-    marks._proof = lambda _, name: Path(f"failover-{name}.json")
     marks._proofs = lambda *_: {"web1": "failover-web1.json"}
     marks.write_proof(spec, "web1", vars(proof))
 
