@@ -75,7 +75,8 @@ def _keys(value, path):
     yield f"{path} {next(name for kind, name in _TYPES.items() if isinstance(value, kind))}"
     if isinstance(value, Mapping) and path.rpartition(".")[2] not in _DATA:
         for key in value.keys() - {"error"}:
-            yield from _keys(value[key], f"{path.rstrip('.')}.{key}")
+            name = str(key).replace(str(HERE), "HERE")  # as in calls.yaml
+            yield from _keys(value[key], f"{path.rstrip('.')}.{name}")
     elif isinstance(value, list | tuple):
         for item in value:
             yield from _keys(item, f"{path}[]") if isinstance(item, Mapping) else ()
