@@ -25,6 +25,7 @@ _DATA = {
     *("errors", "devices", "mounts", "files", "drift", "old", "new", "allow", "disks", "used"),
     *("clusters", "states", "paths", "mislabelled", "properties", "settings", "huge_pages"),
     *("cmap", "params", "meta", "slots", "hidden", "linked", "maps", "regions", "failed_units"),
+    "pids",
     "sick_hosts",
 }
 _TYPES = {Mapping: "mapping", list | tuple: "list", str: "text", bool: "boolean"}
