@@ -160,6 +160,7 @@ def test_the_source_dies_and_the_vm_fails_over(site, moment, dc):
     site.three.elect(dc)
     site.db1.hold(moment)
     site.run(BY_HAND.replace("ha-host2", "ha-host3"))
+    site.db1.until_begun("migrate_to")  # Pacemaker shows the action before the agent runs
     site.until_shown("migrating")
     until(lambda: moment == "migrate_to" or site.db1.hosts() == ["ha-host3"], "no hand-over")
     site.run("crm_resource -r vm-db1 --clear")  # now it prefers a third host
