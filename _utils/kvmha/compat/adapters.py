@@ -10,10 +10,10 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from types import ModuleType
 from typing import Any, TypeVar
 
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.modules import disruptive, user_errors
 from kvmha.jobs.salt_adapter.progress_events import tell
@@ -38,7 +38,7 @@ def disrupts(act: str, *, hits: str = "cluster") -> Callable[[F], F]:
     return mark
 
 
-@dataclass(frozen=True)
+@immutable
 class _MinionWithSpec(Minion):
     """Released functions take a caller's ``spec``, which ``user_errors`` has checked."""
 

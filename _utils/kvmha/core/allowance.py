@@ -6,16 +6,17 @@ import json
 import re
 import shlex
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from kvmha.core.change import Change, Disruption
+from kvmha.core.immutable import immutable
 
 DEPLOY = "salt-run kvmha.deploy"
 GROW = f"grow the filesystem: enlarge its LUN or volume, then {DEPLOY}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Allowance:
     """Which disruption may be caused: ``level`` to anything, ``objects`` ({name: level}) to these.
 

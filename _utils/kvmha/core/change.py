@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import Enum, IntEnum
 from typing import Any
 
 from kvmha.core.address import LIVE, NODE, Address
 from kvmha.core.errors import KvmhaError, shown_urls
+from kvmha.core.immutable import immutable
 
 
 class Disruption(IntEnum):
@@ -65,7 +66,7 @@ _LINES = {  # what ``Change.text`` writes before the cost
 _COST = f"(?:  \\[(?P<cost>{'|'.join(level.pillar_name for level in Disruption)})\\])?"
 
 
-@dataclass(frozen=True)
+@immutable
 class Change:
     """One change: ``address`` names the value (``corosync.conf:totem.token``).
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Protocol
 
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Disruption
 
 UNKNOWN = "unknown data"
@@ -20,7 +21,7 @@ UNKNOWN = "unknown data"
 Stamp = Callable[[], str]
 
 
-@dataclass(frozen=True)
+@immutable
 class Signature:
     """One thing that a block device was seen to carry.
 
@@ -46,7 +47,7 @@ class Signature:
         return f"{self.type}{label}{nodes}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Note:
     """What a run leaves on a disk for as long as it works there, so that the next can go on.
 
@@ -71,7 +72,7 @@ class Given(Protocol):
     def adopt(self) -> tuple[str, ...]: ...  # noqa: D102
 
 
-@dataclass(frozen=True)
+@immutable
 class Loss:
     """What is lost when a disk is written, and the stamp that consent to it has to name."""
 
@@ -83,7 +84,7 @@ class Loss:
         return Note(text, self.stamp() if self.signatures else "")
 
 
-@dataclass(frozen=True)
+@immutable
 class Objection:
     """Why a device must be left alone, and the entry of ``consent.overwrite`` that allows it.
 

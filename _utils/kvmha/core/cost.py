@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 _started = 0
 
@@ -15,7 +16,7 @@ def program_started() -> None:
     _started += 1
 
 
-@dataclass(frozen=True)
+@immutable
 class Cost:
     """Seconds and programs."""
 

@@ -9,10 +9,10 @@ import shlex
 import struct
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import printable
+from kvmha.core.immutable import immutable
 
 _URL = re.compile(r"\b\w+://\S+")
 # Up to the last @ where a password has a slash in it: what follows the first colon is no port.
@@ -34,7 +34,7 @@ def shown_urls(text: str) -> str:
     return _URL.sub(lambda url: _QUERY.sub("?...", _LOGIN.sub("", url[0])), text)
 
 
-@dataclass(frozen=True)
+@immutable
 class Problem:
     """Something wrong, or worth knowing, in an input or a cluster; the text is for people alone.
 

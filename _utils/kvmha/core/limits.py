@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.values import MIB, size
 
 _OTHER_FILE = "check that this is the right file"
 _TEMPLATE = "check for a faulty template, and for aliases (*NAME) that contain aliases"
 
 
-@dataclass(frozen=True)
+@immutable
 class Limit:
     """At most ``most`` of ``unit``, which is bytes if empty; ``hint`` is the step past it."""
 

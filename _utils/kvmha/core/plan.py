@@ -6,7 +6,7 @@ import hashlib
 import json
 import shlex
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import asdict, field, replace
 from typing import Any
 
 from kvmha.core.allowance import DEPLOY as DEPLOY  # noqa: PLC0414 - a word of every plan
@@ -15,6 +15,7 @@ from kvmha.core.change import Action as Action  # noqa: PLC0414
 from kvmha.core.change import Change as Change  # noqa: PLC0414
 from kvmha.core.change import Disruption as Disruption  # noqa: PLC0414
 from kvmha.core.errors import Refused, StalePlan
+from kvmha.core.immutable import immutable
 from kvmha.core.serialize import load
 
 
@@ -43,7 +44,7 @@ def differences(
 Placement = tuple[tuple[str, ...], tuple[str, ...]]
 
 
-@dataclass(frozen=True)
+@immutable
 class Plan:
     """An ordered list of changes; empty means that all is in the desired state.
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
 from enum import Enum, auto
 
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 
 
 class Upkeep(Enum):
@@ -24,7 +24,7 @@ class Upkeep(Enum):
     OUTPUT = auto()  # the result goes to a file that the caller has named
 
 
-@dataclass(frozen=True)
+@immutable
 class Call:
     """A read-only call of ``function``. With ``has_document``, it replaces the pillar."""
 

@@ -10,12 +10,12 @@ import subprocess
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from kvmha.core.cost import program_started
 from kvmha.core.errors import CommandFailed
+from kvmha.core.immutable import immutable
 
 log = logging.getLogger(__name__)
 
@@ -30,7 +30,7 @@ _SBIN = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 _OF_SALT = frozenset({"LD_LIBRARY_PATH", "PYTHONHOME"})
 
 
-@dataclass(frozen=True)
+@immutable
 class Result:
     """How a program ended: exit code, its output as text, and the seconds it took."""
 

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 
-@dataclass(frozen=True)
+
+@immutable
 class Statement:
     """A setting, and the lines (from ``first`` up to, not with, ``last``) it stands on."""
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 
 INFINITY = 1_000_000  # what Pacemaker calculates with for INFINITY (scores.h)
 _INTEGER = re.compile(r"[+-]?\d{1,18}")
@@ -31,7 +31,7 @@ _TYPES = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Parameter:
     """What is known of one option.
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import final
+
+from kvmha.core.immutable import immutable
 
 
 @final
-@dataclass(frozen=True)
+@immutable
 class Unknown:
     """A fact is ``X | Unknown``, so that "none" and "could not ask" never look alike."""
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any, Concatenate, ParamSpec
 
 from kvmha.core.errors import KvmhaError, of_system
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_resource
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, Crm
@@ -18,7 +19,7 @@ from kvmha.stack.node_calls import NodeContext, looks
 P = ParamSpec("P")
 
 
-@dataclass(frozen=True)
+@immutable
 class Focus:
     """The ``vms`` of a command, and the ``requests`` that it expects to send to their host.
 
@@ -65,7 +66,7 @@ class Focus:
         return {node.name for node in cluster.nodes}
 
 
-@dataclass(frozen=True)
+@immutable
 class FirstLook:
     """A ``node``'s facts, and its ``responses`` by function; a failed one has ``error``."""
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import Enum, auto
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from kvmha.core import files, printable, read_only
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import incidents, lock, progress
 from kvmha.jobs.on_node import receive
@@ -55,7 +56,7 @@ def required(answers: Mapping[str, R | Unknown]) -> dict[str, R]:
     return {node: it for node, it in answers.items() if not isinstance(it, Unknown)}
 
 
-@dataclass(frozen=True)
+@immutable
 class Nodes:
     """The ``minions`` that the master can call: name -> id.
 

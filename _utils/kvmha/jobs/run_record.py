@@ -6,6 +6,8 @@ from collections.abc import Collection, Mapping, MutableMapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from kvmha.core.immutable import immutable
+
 if TYPE_CHECKING:  # every command loads this file, and few need these
     from kvmha.model.cluster import ClusterSpec
     from kvmha.model.vms import Vm
@@ -14,7 +16,7 @@ if TYPE_CHECKING:  # every command loads this file, and few need these
 PowerCuts = set[tuple[str, int]]  # VM and time
 
 
-@dataclass(frozen=True)
+@immutable
 class Excused:
     """The last ``job`` that has not ended well, and the resources that it does not wait for."""
 

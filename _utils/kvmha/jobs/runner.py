@@ -5,13 +5,14 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from typing import Any
 
 from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.names import confirmation, names_in
 from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import attendant, incidents, lock, progress
@@ -24,7 +25,7 @@ from kvmha.jobs.window import next_start
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 
 
-@dataclass(frozen=True)
+@immutable
 class Step:
     """What the preview shows (``plan``), and the action that does it.
 
@@ -45,7 +46,7 @@ class Step:
         return cls(Plan(), lambda: None, gate=gate)
 
 
-@dataclass(frozen=True)
+@immutable
 class Work:
     """The steps of a job, in order. Without steps there is nothing to do, and ``notes`` say why.
 

@@ -12,18 +12,18 @@ import json
 import time
 import zlib
 from collections.abc import Mapping
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.values import MIB
 from kvmha.jobs.salt_adapter import pki
 
 _LARGEST = 256 * MIB  # unpacked
 
 
-@dataclass(frozen=True)
+@immutable
 class Keys:
     """Our own private key, and the public key of the other side.
 

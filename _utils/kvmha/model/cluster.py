@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.model.cib import Cib
 from kvmha.model.corosync import Corosync
 from kvmha.model.corosync.quorum import Qdevice
@@ -17,7 +18,6 @@ from kvmha.model.monitoring import Monitoring
 from kvmha.model.notifications import Notifications
 from kvmha.model.part import agents, unmanaged
 from kvmha.model.placement import Capacity, Placement
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import field, part, parts, permission, section
 from kvmha.model.storage import Filesystem, Storage
 from kvmha.model.tiers import Tier
@@ -37,7 +37,7 @@ AS_FOUND = {
 }
 
 
-@vocabulary(frozen=True)
+@immutable
 class Cluster:
     """``cluster``: the cluster's identity."""
 
@@ -57,7 +57,7 @@ class Cluster:
         return (*self.former_names, self.name)[0]
 
 
-@vocabulary(frozen=True)
+@immutable
 class Node:
     """``nodes[]``: one KVM host."""
 
@@ -91,7 +91,7 @@ class Node:
         return self.minion or self.name
 
 
-@vocabulary(frozen=True)
+@immutable
 class Time:
     """``time``: time synchronisation."""
 
@@ -112,7 +112,7 @@ class Time:
         return [f"server {server} iburst" for server in self.servers]
 
 
-@vocabulary(frozen=True)
+@immutable
 class Consent:
     """``consent``: permission to overwrite or adopt disks with data. Remove it after use."""
 
@@ -133,7 +133,7 @@ class Consent:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Validate:
     """``validate``: failover test for a new cluster."""
 
@@ -148,7 +148,7 @@ class Validate:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Deadlines:
     """``deadlines``: how long a deployment waits before it reports what is missing."""
 
@@ -188,7 +188,7 @@ class Deadlines:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class ClusterSpec:
     """The top-level keys under ``kvmha``.
 

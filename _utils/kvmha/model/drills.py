@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
 
 # What each fault does, for the reference page and for people; who makes them is kvmha_fault.
@@ -53,7 +52,7 @@ NEEDED = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Selector:
     """A node, as a step says it: ``kind`` is dc, host, place or name; ``negated`` is any other."""
 
@@ -73,7 +72,7 @@ def selector(text: str) -> Selector:
     return Selector("place" if name.isdecimal() else "name", name, negated)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Step:
     """``drills[].steps[]``: one action or wait, followed by a check of the outcome."""
 
@@ -122,7 +121,7 @@ class Step:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Drill:
     """``drills[]``: a custom drill, run with ``salt-run kvmha.drill NAME``."""
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
 
 SBD = "sbd"  # what the levels call SBD's disks
 OK, DEGRADED, LOST = "ok", "degraded", "lost"
 
 
-@vocabulary(frozen=True)
+@immutable
 class Sbd:
     """``fencing.sbd``: fencing with a watchdog on every node and messages on shared disks."""
 
@@ -54,7 +54,7 @@ class Sbd:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class FencingDevice:
     """``fencing.devices[]``: a fencing device, with its agent and parameters."""
 
@@ -108,7 +108,7 @@ class FencingDevice:
         return (*self.nodes, *(name for name in self.ports if name not in self.nodes))
 
 
-@vocabulary(frozen=True)
+@immutable
 class Level:
     """``fencing.levels[]``: a fencing level, whose devices fence a node together."""
 
@@ -134,7 +134,7 @@ class Level:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Fencing:
     """``fencing``: how a failed node is powered off before its VMs start elsewhere."""
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field
 
 
-@vocabulary(frozen=True)
+@immutable
 class Monitoring:
     """``monitoring``: Prometheus metrics. Disabled by default."""
 

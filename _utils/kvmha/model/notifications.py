@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, part
 
 WEBHOOK = "webhook"
 TLS_PORT = 465  # RFC 8314
 
 
-@vocabulary(frozen=True)
+@immutable
 class Mail:
     """``notifications.mail``: delivery by SMTP."""
 
@@ -46,7 +46,7 @@ class Mail:
         return self.port == TLS_PORT
 
 
-@vocabulary(frozen=True)
+@immutable
 class Notifications:
     """``notifications``: messages about failures. Disabled by default."""
 

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cib import Cib
 from kvmha.model.corosync import CorosyncPart
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import field, section
 
 
@@ -34,7 +34,7 @@ def agents() -> Any:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class ClusterPart:
     """Settings for corosync and Pacemaker alone, without nodes, storage or VMs."""
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, parts
 
 # What `placement-strategy` of Pacemaker can be (Pacemaker Explained, Utilization).
 STRATEGIES = ("default", "utilization", "minimal", "balanced")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Capacity:
     """``nodes[].capacity``: memory and CPUs that a host offers to VMs."""
 
@@ -26,7 +26,7 @@ class Capacity:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Company:
     """``placement.together[]`` and ``placement.apart[]``: an affinity or anti-affinity rule."""
 
@@ -39,7 +39,7 @@ class Company:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Placement:
     """``placement``: VM placement by affinity and host capacity."""
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 
 Check = Callable[[ClusterSpec], Iterable[Problem]]
@@ -15,7 +15,7 @@ ObjectsCheck = Callable[
 ]  # takes kvmha.stack.resources.rules.objects.Objects
 
 
-@dataclass(frozen=True)
+@immutable
 class Rule:
     """A rule: its name, its check, and the places (``nodes[].name``) it has to know in full.
 

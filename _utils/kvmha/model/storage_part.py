@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import Cluster, ClusterSpec, Consent, Node
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import field, section
 from kvmha.model.storage import Storage
 
 
-@vocabulary(frozen=True)
+@immutable
 class StoragePart:
     """An OCFS2 cluster on the o2cb stack, without Pacemaker. Nodes fence themselves."""
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, part
 
 
-@vocabulary(frozen=True)
+@immutable
 class Vip:
     """``tiers[].vip``: the virtual IP address of a tier."""
 
@@ -22,7 +22,7 @@ class Vip:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Tier:
     """``tiers[]``: a group of VMs that run the same application."""
 

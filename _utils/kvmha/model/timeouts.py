@@ -5,8 +5,7 @@ Source of the formulas: what ``crm cluster health sbd`` of crmsh enforces, and s
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from kvmha.core.immutable import immutable
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import duration, whole_seconds
 from kvmha.model.cluster import ClusterSpec
@@ -21,7 +20,7 @@ _FAST_IO_FAIL = 5000  # multipath.conf(5), fast_io_fail_tmo
 SYNC_TIMEOUT = 30_000  # corosync-qdevice(8), sync_timeout
 
 
-@dataclass(frozen=True)
+@immutable
 class Timeouts:
     """Every timeout of the cluster, in milliseconds; 0 is none.
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 
 _SHORTEST = 900_000
 
 
-@vocabulary(frozen=True)
+@immutable
 class VmBackups:
     """``vm_backups``: backups of the virtual machines' data."""
 
@@ -100,7 +100,7 @@ class VmBackups:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class VmBackup:
     """``vms[].backup``: settings that replace those of `vm_backups` for one virtual machine."""
 

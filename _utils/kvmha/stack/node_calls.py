@@ -13,11 +13,12 @@ import re
 import typing
 from collections.abc import Callable, Mapping, MutableMapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any, TypeVar
 
 from kvmha.core import printable, serialize
 from kvmha.core.errors import KvmhaError, refuse_options
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import without_values
@@ -45,7 +46,7 @@ AT_WORK = (
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Minion:
     """A Salt minion, which need not be a node: its options, pillar, grains and functions.
 
@@ -107,7 +108,7 @@ class Minion:
         return NodeContext(self.runner, cluster, node, self.tell, minion=self)
 
 
-@dataclass(frozen=True)
+@immutable
 class NodeContext:
     """The node on which a function runs. ``tell`` shows a progress line on the master."""
 

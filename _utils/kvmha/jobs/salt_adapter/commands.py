@@ -6,12 +6,13 @@ import re
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import partial
 from typing import Any
 
 from kvmha.core import read_only, secrets, serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.history.caller import Caller
@@ -27,7 +28,7 @@ _RIDING, _DELIVERED = 6, 60  # lines of the master's log
 _thread = threading.local()  # Salt's loader discards a context variable after each state
 
 
-@dataclass(frozen=True)
+@immutable
 class Rider:
     """The metadata of a command's Salt jobs: its caller, and the end of the master's log."""
 

@@ -7,13 +7,14 @@ import os
 import pwd
 import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import Any, TypeVar
 
 from kvmha.core import files, records
 from kvmha.core.converge import converge
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.wait import eventually
 from kvmha.jobs import progress
@@ -30,7 +31,7 @@ from kvmha.stack.pillar.document import own_document
 R = TypeVar("R")
 
 
-@dataclass(frozen=True)
+@immutable
 class Master:
     """Salt's ``opts`` of the master, and its own ``pillar``, with the document of this run.
 

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import serialize
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 
 _SILENT = "its minion does not respond (hint: check that the host is up and salt-minion is running)"
 
 
-@dataclass(frozen=True)
+@immutable
 class _State:
     """The types of the keys that the master reads in a state's result."""
 

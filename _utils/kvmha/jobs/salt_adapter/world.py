@@ -5,9 +5,9 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
 from typing import Any, Protocol
 
+from kvmha.core.immutable import immutable
 from kvmha.core.wait import pause
 from kvmha.jobs.salt_adapter import signed_client
 from kvmha.jobs.salt_adapter.node_pillar import forget
@@ -38,7 +38,7 @@ class World(Protocol):
         """Let ``seconds`` pass."""
 
 
-@dataclass(frozen=True)
+@immutable
 class SaltWorld:
     """The real ``World``: the minions of the Salt master with ``opts``, and its clock."""
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import VM_PREFIX
 from kvmha.model.cib.parts import (
     NvSet,
@@ -21,13 +22,12 @@ from kvmha.model.cib.parts import (
     xml_attribute,
 )
 from kvmha.model.cib.resources import Resource
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, field, parts
 
 _LOC, _COLO, _ORD, _TICK = ("location",), ("colocation",), ("order",), ("ticket",)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Constraint:
     """``cib.constraints[]``: a location, colocation, order or ticket constraint."""
 
@@ -100,7 +100,7 @@ class Constraint:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class CibNode:
     """``cib.nodes[]``: attributes and utilization of a node."""
 
@@ -122,7 +122,7 @@ class CibNode:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class FencingLevel:
     """``cib.fencing_levels[]``: fencing devices, tried level by level."""
 
@@ -144,7 +144,7 @@ class FencingLevel:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Tag:
     """``cib.tags[]``: a name for several objects."""
 
@@ -163,7 +163,7 @@ class Tag:
 _NEW, _OLD = ("permission",), ("read", "write", "deny")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Permission:
     """``cib.acls[].permissions[]``: a permission; `read`, `write`, `deny` are legacy kinds."""
 
@@ -202,7 +202,7 @@ class Permission:
 _ROLE, _WHO = ("role",), ("target", "group", "user")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Acl:
     """``cib.acls[]``: a role, or a user or group that has roles."""
 
@@ -238,7 +238,7 @@ class Acl:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class SelectedAttribute:
     """``cib.alerts[].select_attributes[]``: a node attribute whose changes trigger the alert."""
 
@@ -247,7 +247,7 @@ class SelectedAttribute:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Recipient:
     """``cib.alerts[].recipients[]``: a recipient of the alert."""
 
@@ -262,7 +262,7 @@ class Recipient:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Alert:
     """``cib.alerts[]``: an agent that Pacemaker calls on cluster events."""
 
@@ -302,7 +302,7 @@ class Alert:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Cib:
     """``cib``: Pacemaker's configuration."""
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import RECURSIVE, Scalar, field, part, parts
 
 
@@ -48,7 +48,7 @@ def more() -> Any:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Pair:
     """``...pairs[]``: a name-value pair with an explicit id."""
 
@@ -64,7 +64,7 @@ class Pair:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class DateParts:
     """``...duration`` and ``...date_spec``: parts of a date (Pacemaker Explained, Rules)."""
 
@@ -87,7 +87,7 @@ class DateParts:
 _ATTRIBUTE, _DATE, _RSC, _OP, _RULE = ("attribute",), ("date",), ("resource",), ("op",), ("rule",)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Condition:
     """``...conditions[]``: a condition of a rule; ``kind`` selects its type."""
 
@@ -152,7 +152,7 @@ class Condition:
 RECURSIVE["Condition"] = Condition
 
 
-@vocabulary(frozen=True)
+@immutable
 class Rule:
     """``...rule``: conditions under which a setting or constraint applies."""
 
@@ -170,7 +170,7 @@ class Rule:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class NvSet:
     """A set of name-value pairs, for cases that a plain mapping cannot express.
 
@@ -205,7 +205,7 @@ def nvsets(doc: str, xml: str, example: Any = None, only: tuple[str, ...] = ()) 
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Op:
     """``...ops[]``: an operation of a resource."""
 
@@ -243,7 +243,7 @@ class Op:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class ResourceSet:
     """``...sets[]``: several resources that a constraint treats together."""
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cib.parts import NvSet, Op, identity, more, nvsets, order, xml_attribute
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import RECURSIVE, Scalar, field, part, parts
 
 
-@vocabulary(frozen=True)
+@immutable
 class Container:
     """``cib.resources[].container``: the container that a bundle runs."""
 
@@ -36,7 +36,7 @@ class Container:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class PortMapping:
     """``cib.resources[].network.ports[]``: a port forwarded to a bundle."""
 
@@ -47,7 +47,7 @@ class PortMapping:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class BundleNetwork:
     """``cib.resources[].network``: addresses of a bundle."""
 
@@ -66,7 +66,7 @@ class BundleNetwork:
     more: Mapping[str, Scalar] = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class StorageMapping:
     """``cib.resources[].storage[]``: a host directory mounted in a bundle."""
 
@@ -86,7 +86,7 @@ _AGENTS, _BUNDLE = ("primitive", "template"), ("bundle",)
 _HOLDERS = ("group", "clone", "master", "bundle")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Resource:
     """``cib.resources[]``: a primitive, template, group, clone or bundle."""
 

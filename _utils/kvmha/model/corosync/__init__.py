@@ -7,15 +7,15 @@ corosync-qdevice(8), and for services the configuration of corosync 1 and openai
 
 from __future__ import annotations
 
+from kvmha.core.immutable import immutable
 from kvmha.model.corosync.logging import Logging
 from kvmha.model.corosync.parts import Free, more
 from kvmha.model.corosync.quorum import Quorum
 from kvmha.model.corosync.totem import LinkInterface, RingNode, Totem
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import field, optional_field, reloadable_field
 
 
-@vocabulary(frozen=True)
+@immutable
 class System:
     """``corosync.system``: process options of the daemon."""
 
@@ -36,7 +36,7 @@ class System:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class WatchedResource:
     """``corosync.resources.{load_15min,memory_used}``: a resource that corosync monitors."""
 
@@ -48,7 +48,7 @@ class WatchedResource:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class SystemResources:
     """``corosync.resources.system``: load and memory of the host."""
 
@@ -61,7 +61,7 @@ class SystemResources:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Resources:
     """``corosync.resources``: corosync's own watchdog."""
 
@@ -79,7 +79,7 @@ class Resources:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Nozzle:
     """``corosync.nozzle``: a virtual network device over the knet links."""
 
@@ -94,7 +94,7 @@ class Nozzle:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class UidGid:
     """``corosync.uidgid[]``: a user or group other than root that may use corosync."""
 
@@ -104,7 +104,7 @@ class UidGid:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Service:
     """``corosync.services[]``: a corosync 1 plugin, such as Pacemaker 1.0."""
 
@@ -120,7 +120,7 @@ class Service:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class CorosyncPart:
     """``corosync`` of a document without ``nodes``: the contents of a corosync.conf."""
 
@@ -193,7 +193,7 @@ class CorosyncPart:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Corosync(CorosyncPart):
     """``corosync``: communication between the nodes, and all of corosync.conf."""
 

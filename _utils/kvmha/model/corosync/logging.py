@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from kvmha.core.immutable import immutable
 from kvmha.model.corosync.parts import Free, more
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import optional_field
 
 _PRIORITIES = ("alert", "crit", "debug", "emerg", "err", "info", "notice", "warning")
 
 
-@vocabulary(frozen=True)
+@immutable
 class LogTarget:
     """Logging options that can be set globally, per daemon or per subsystem."""
 
@@ -34,7 +34,7 @@ class LogTarget:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class LoggerSubsys(LogTarget):
     """``corosync.logging.logger_subsys[]``: logging overrides for one subsystem."""
 
@@ -42,7 +42,7 @@ class LoggerSubsys(LogTarget):
     more: Free = more({"tags": "enter|leave"})
 
 
-@vocabulary(frozen=True)
+@immutable
 class LoggingDaemon(LogTarget):
     """``corosync.logging.logging_daemon[]``: logging options for another cluster daemon."""
 
@@ -51,7 +51,7 @@ class LoggingDaemon(LogTarget):
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class OldLogger:
     """``corosync.logging.logger[]``: subsystem overrides in openais 0.80 syntax."""
 
@@ -59,7 +59,7 @@ class OldLogger:
     more: Free = more({"tags": "enter|leave"})
 
 
-@vocabulary(frozen=True)
+@immutable
 class Logging(LogTarget):
     """``corosync.logging``: log destinations and levels."""
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from kvmha.core.immutable import immutable
 from kvmha.model.corosync.parts import Free, more
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Removable, field, optional_field, reloadable_field, state
 
 
-@vocabulary(frozen=True)
+@immutable
 class DeviceNet:
     """``corosync.quorum.device.net``: the connection to the qnetd server."""
 
@@ -37,7 +37,7 @@ class DeviceNet:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Heuristics:
     """``corosync.quorum.device.heuristics``: commands that check a node's health."""
 
@@ -55,7 +55,7 @@ class Heuristics:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Device:
     """``corosync.quorum.device``: a quorum device (qdevice), which provides extra votes."""
 
@@ -82,7 +82,7 @@ class Device:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Quorum:
     """``corosync.quorum``: votes and quorum options."""
 
@@ -137,7 +137,7 @@ class Quorum:
     more: Free = more({"quorumdev_poll": "10000"})
 
 
-@vocabulary(frozen=True)
+@immutable
 class Qdevice(Removable):
     """``qdevice``: deployment options for the device in `corosync.quorum.device`."""
 

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from kvmha.core.immutable import immutable
 from kvmha.model.corosync.parts import Free, more
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import optional_field, reloadable_field
 
 _PORT = {"minimum": 0, "maximum": 65535}
 
 
-@vocabulary(frozen=True)
+@immutable
 class Totem:
     """``corosync.totem``: advanced options of the membership protocol.
 
@@ -162,7 +162,7 @@ class Totem:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Member:
     """``corosync.interfaces[].members[]``: a member address (legacy; replaced by the nodelist)."""
 
@@ -170,7 +170,7 @@ class Member:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class LinkInterface:
     """``corosync.interfaces[]``: a link (knet) or ring (udp, udpu)."""
 
@@ -222,7 +222,7 @@ class LinkInterface:
     more: Free = more()
 
 
-@vocabulary(frozen=True)
+@immutable
 class RingNode:
     """``corosync.nodelist[]``: one member, by name or address."""
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kvmha.core.immutable import immutable
 from kvmha.model.domain.boot import Clock, Features, Os, SecLabel, Sysinfo
 from kvmha.model.domain.cpu import Cpu, CpuTune, MemoryBacking, MemTune, NumaTune
 from kvmha.model.domain.devices import Devices
 from kvmha.model.domain.parts import attributes, attributes_of_each, raw, size, switch, xml_value
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, field, part, parts
 
 
-@vocabulary(frozen=True)
+@immutable
 class MaxMemory:
     """``vms[].domain.max_memory``: limits for memory hotplug."""
 
@@ -22,7 +22,7 @@ class MaxMemory:
     slots: str | None = xml_value("Number of memory slots.", "@slots", 4)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Domain:
     """``vms[].domain``: libvirt domain settings. The name, memory size and number of virtual CPUs
     come from the VM's own keys.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kvmha.core.immutable import immutable
 from kvmha.model.domain.parts import (
     attributes,
     attributes_of_each,
@@ -15,11 +16,10 @@ from kvmha.model.domain.parts import (
     xml_value,
     xml_values,
 )
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, part, parts
 
 
-@vocabulary(frozen=True)
+@immutable
 class Entry:
     """``vms[].domain.sysinfo.system[]``: one entry in a firmware table."""
 
@@ -27,7 +27,7 @@ class Entry:
     value: str | None = xml_value("Value.", "#", "4711")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Sysinfo:
     """``vms[].domain.sysinfo``: system information that the firmware reports to the guest."""
 
@@ -40,7 +40,7 @@ class Sysinfo:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Os:
     """``vms[].domain.os``: machine type, firmware and boot settings."""
 
@@ -94,7 +94,7 @@ class Os:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class HyperV:
     """``vms[].domain.features.hyperv``: Hyper-V enlightenments for Windows guests."""
 
@@ -123,7 +123,7 @@ class HyperV:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class KvmFeatures:
     """``vms[].domain.features.kvm``: KVM features that the guest sees."""
 
@@ -135,7 +135,7 @@ class KvmFeatures:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Features:
     """``vms[].domain.features``: hypervisor features."""
 
@@ -160,7 +160,7 @@ class Features:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Clock:
     """``vms[].domain.clock``: the guest's clock and timers."""
 
@@ -174,7 +174,7 @@ class Clock:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class SecLabel:
     """``vms[].domain.seclabels[]``: a security label that confines the VM on the host."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kvmha.core.immutable import immutable
 from kvmha.model.domain.parts import (
     attributes,
     attributes_of_each,
@@ -14,11 +15,10 @@ from kvmha.model.domain.parts import (
     switch,
     xml_value,
 )
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, parts
 
 
-@vocabulary(frozen=True)
+@immutable
 class MemoryBacking:
     """``vms[].domain.memory_backing``: how host memory backs guest memory."""
 
@@ -40,7 +40,7 @@ class MemoryBacking:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class MemTune:
     """``vms[].domain.memtune``: memory limits of the QEMU process."""
 
@@ -50,7 +50,7 @@ class MemTune:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class CpuTune:
     """``vms[].domain.cputune``: CPU pinning and scheduling."""
 
@@ -90,7 +90,7 @@ class CpuTune:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class NumaTune:
     """``vms[].domain.numatune``: the host NUMA nodes to allocate memory from."""
 
@@ -104,7 +104,7 @@ class NumaTune:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class NumaCell:
     """``vms[].domain.cpu.numa[]``: a NUMA node of the guest."""
 
@@ -114,7 +114,7 @@ class NumaCell:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Cpu:
     """``vms[].domain.cpu``: the CPU model and topology that the guest sees."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kvmha.core.immutable import immutable
 from kvmha.model.domain.disks import DomainDisk, Lease, SharedFolder
 from kvmha.model.domain.network import DomainInterface
 from kvmha.model.domain.parts import (
@@ -19,11 +20,10 @@ from kvmha.model.domain.parts import (
     xml_value,
     xml_values,
 )
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, part, parts
 
 
-@vocabulary(frozen=True)
+@immutable
 class Controller:
     """``vms[].domain.devices.controllers[]``: a controller, identified by `type` and `index`."""
 
@@ -46,7 +46,7 @@ class Controller:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class CharDevice:
     """``vms[].domain.devices.serials[]``, ``consoles``, ``parallels`` and ``channels``: a character
     device.
@@ -71,7 +71,7 @@ class CharDevice:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Graphics:
     """``vms[].domain.devices.graphics[]``: a graphical console.
 
@@ -99,7 +99,7 @@ class Graphics:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Video:
     """``vms[].domain.devices.videos[]``: a graphics card."""
 
@@ -115,7 +115,7 @@ class Video:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class PlainDevice:
     """``vms[].domain.devices.inputs[]``, ``sounds``, ``hubs``, ``watchdogs``, ``panics``,
     ``redirdevs``, ``iommus`` and ``memballoon``: a simple device with few options.
@@ -140,7 +140,7 @@ class PlainDevice:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Rng:
     """``vms[].domain.devices.rngs[]``: a random number generator."""
 
@@ -156,7 +156,7 @@ class Rng:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Tpm:
     """``vms[].domain.devices.tpms[]``: a TPM."""
 
@@ -170,7 +170,7 @@ class Tpm:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Vsock:
     """``vms[].domain.devices.vsock``: a socket between guest and host."""
 
@@ -181,7 +181,7 @@ class Vsock:
     address: Mapping[str, Scalar] = address()
 
 
-@vocabulary(frozen=True)
+@immutable
 class HostDevSource:
     """``...hostdevs[].source``: the host device to pass through."""
 
@@ -194,7 +194,7 @@ class HostDevSource:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class HostDev:
     """``vms[].domain.devices.hostdevs[]``: a passed-through device, which prevents migration."""
 
@@ -213,7 +213,7 @@ class HostDev:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Devices:
     """``vms[].domain.devices``: devices, in libvirt's terms."""
 

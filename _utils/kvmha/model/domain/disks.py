@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kvmha.core.immutable import immutable
 from kvmha.model.domain.parts import (
     address,
     alias,
@@ -16,11 +17,10 @@ from kvmha.model.domain.parts import (
     raw,
     xml_value,
 )
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, field, part
 
 
-@vocabulary(frozen=True)
+@immutable
 class DiskAuth:
     """``...auth``: credentials for the storage server, using a libvirt secret."""
 
@@ -32,7 +32,7 @@ class DiskAuth:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class DiskSource:
     """``vms[].domain.devices.disks[].source``: the storage that backs the disk."""
 
@@ -54,7 +54,7 @@ class DiskSource:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class DomainDisk:
     """``vms[].domain.devices.disks[]``: a disk, identified by ``target.dev``."""
 
@@ -93,7 +93,7 @@ class DomainDisk:
     raw: tuple[str, ...] = raw()
 
 
-@vocabulary(frozen=True)
+@immutable
 class Lease:
     """``vms[].domain.devices.leases[]``: a lease that the VM must acquire before it starts."""
 
@@ -104,7 +104,7 @@ class Lease:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class SharedFolder:
     """``vms[].domain.devices.filesystems[]``: a host directory that the guest can mount."""
 

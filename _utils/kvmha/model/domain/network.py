@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from kvmha.core.immutable import immutable
 from kvmha.model.domain.parts import (
     address,
     alias,
@@ -16,11 +17,10 @@ from kvmha.model.domain.parts import (
     raw,
     xml_value,
 )
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import Scalar, part
 
 
-@vocabulary(frozen=True)
+@immutable
 class VirtualPort:
     """``...interfaces[].virtualport``: switch port settings."""
 
@@ -32,7 +32,7 @@ class VirtualPort:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Vlan:
     """``...interfaces[].vlan``: the VLANs of the interface."""
 
@@ -40,7 +40,7 @@ class Vlan:
     tags: tuple[Mapping[str, Scalar], ...] = attributes_of_each("VLAN tags.", "tag", {"id": 42})
 
 
-@vocabulary(frozen=True)
+@immutable
 class FilterRef:
     """``...interfaces[].filterref``: the libvirt network filter of the interface."""
 
@@ -50,7 +50,7 @@ class FilterRef:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class DomainInterface:
     """``vms[].domain.devices.interfaces[]``: a network interface, identified by ``mac``. Without
     ``mac``, the entry is merged into the first matching interface.

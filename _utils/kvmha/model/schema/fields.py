@@ -5,8 +5,10 @@ from __future__ import annotations
 import dataclasses
 import functools
 from collections.abc import Callable, Iterator
-from dataclasses import MISSING, dataclass, fields
+from dataclasses import MISSING, fields
 from typing import Any
+
+from kvmha.core.immutable import immutable
 
 # Kinds whose values have a form that leaves no room for a password.
 _CLOSED = ("name", "integer", "boolean", "duration", "size", "address", "path", "device")
@@ -19,7 +21,7 @@ LEVELS = ("none", "reload", "resource_restart", "cluster_stop", "data_loss")
 RECURSIVE: dict[str, type] = {}
 
 
-@dataclass(frozen=True)
+@immutable
 class Meta:
     """What the loader, the schema and the reference page know of one field.
 

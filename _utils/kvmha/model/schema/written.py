@@ -5,10 +5,10 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import values
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Meta
 
 # Text that YAML reads as text without quotes: words and paths, 5s and 2GiB, IPv4 addresses.
@@ -16,7 +16,7 @@ _PLAIN = re.compile(r"([A-Za-z/][A-Za-z0-9_./-]*|\d+[A-Za-z]+|\d+(\.\d+){3})\Z")
 _WORDS = {"true", "false", "yes", "no", "on", "off", "y", "n", "null"}
 
 
-@dataclass(frozen=True)
+@immutable
 class Kind:
     """What people call a kind, and how a value of it is written in the pillar."""
 

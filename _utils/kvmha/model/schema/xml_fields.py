@@ -24,6 +24,7 @@ import functools
 from collections.abc import Mapping
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.model.schema import kinds
 from kvmha.model.schema.fields import Meta, class_of
 
@@ -31,7 +32,7 @@ TEXT = "#"  # in the place of an attribute's name
 ANY = "*"
 
 
-@dataclasses.dataclass(frozen=True)
+@immutable
 class Field:
     """One field of a vocabulary class with its place in the XML."""
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 from kvmha.model.storage.iscsi import Iscsi
 from kvmha.model.storage.lvm import Lvm, VolumeGroup
@@ -13,7 +13,7 @@ from kvmha.model.storage.ocfs2 import Ocfs2
 SHARED = ("ocfs2", "gfs2")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Filesystem:
     """``storage.filesystems[]``: a filesystem mounted on all nodes, or on one (xfs, ext4)."""
 
@@ -63,7 +63,7 @@ class Filesystem:
         return self.type if self.is_shared else "filesystem"
 
 
-@vocabulary(frozen=True)
+@immutable
 class StorageFailover:
     """``storage.failover``: what happens when one host cannot reach a disk that others can."""
 
@@ -82,7 +82,7 @@ class StorageFailover:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Storage:
     """``storage``: shared storage for the virtual machines."""
 

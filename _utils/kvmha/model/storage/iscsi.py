@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import ipaddress
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field
 
 PORT = 3260
 
 
-@vocabulary(frozen=True)
+@immutable
 class IscsiTarget:
     """``storage.iscsi.targets[]``: an iSCSI target that every node logs in to.
 
@@ -83,7 +83,7 @@ class IscsiTarget:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Iscsi:
     """``storage.iscsi``: iSCSI initiator names and targets."""
 

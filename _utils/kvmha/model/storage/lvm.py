@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Removable, field, state
 
 SHARED = "shared"
@@ -13,7 +11,7 @@ LVMLOCKD = "lvmlockd"
 CLVMD = "clvmd"
 
 
-@vocabulary(frozen=True)
+@immutable
 class Volume(Removable):
     """``storage.volume_groups[].volumes[]``: one logical volume."""
 
@@ -36,7 +34,7 @@ class Volume(Removable):
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class VolumeGroup:
     """``storage.volume_groups[]``: an LVM volume group on shared disks."""
 
@@ -64,7 +62,7 @@ class VolumeGroup:
         return volume.access or self.access
 
 
-@vocabulary(frozen=True)
+@immutable
 class Lvm:
     """``storage.lvm``: LVM settings of the nodes."""
 
@@ -86,7 +84,7 @@ class Lvm:
     )
 
 
-@dataclass(frozen=True)
+@immutable
 class LogicalVolume:
     """A volume with the group it is in; ``name`` is ``vg/lv``."""
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 
 
-@vocabulary(frozen=True)
+@immutable
 class MultipathAlias:
     """``storage.multipath.aliases[]``: the settings of one disk, and its ``/dev/mapper/NAME``."""
 
@@ -25,7 +25,7 @@ class MultipathAlias:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class MultipathBlacklist:
     """``storage.multipath.blacklist``: disks that multipath ignores."""
 
@@ -46,7 +46,7 @@ class MultipathBlacklist:
         return bool(self.devnodes or self.wwids)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Multipath:
     """``storage.multipath``: disks with several paths. Setting any key enables multipath."""
 

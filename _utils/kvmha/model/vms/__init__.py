@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import ClassVar
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_resource
 from kvmha.model.domain import Domain
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import (
     Removable,
     allow,
@@ -28,7 +28,7 @@ from kvmha.model.vms.pools import Pool
 SYSTEMS = ("linux", "windows")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Libvirt:
     """``libvirt``: settings of libvirt on the nodes."""
 
@@ -67,7 +67,7 @@ class Libvirt:
     pools: tuple[Pool, ...] = parts("libvirt storage pools on all nodes.", Pool)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Interface:
     """``vms[].interfaces[]``: one network interface, connected to a `bridge` or a `network`."""
 
@@ -97,7 +97,7 @@ class Interface:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class VmDefaults:
     """``vm_defaults``: settings for all virtual machines that do not have their own.
 
@@ -138,7 +138,7 @@ class VmDefaults:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Vm(Removable):
     """``vms[]``: one highly available virtual machine."""
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR
-from kvmha.model.schema.classes import vocabulary
 from kvmha.model.schema.fields import field
 
 
-@vocabulary(frozen=True)
+@immutable
 class Disk:
     """``vms[].disks[]``: one disk: an image `file`, a logical `volume`, or a SAN `device`."""
 
@@ -97,7 +97,7 @@ class Disk:
         return not self.file
 
 
-@vocabulary(frozen=True)
+@immutable
 class Seed:
     """``vms[].seed``: cloud-init configuration, on a small disk that the guest reads at boot.
 
@@ -128,7 +128,7 @@ class Seed:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Install:
     """``vms[].install``: an installation that runs once, on new disks.
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 
 AGENT_USER = re.compile("[a-z][-a-z0-9]*")  # the names that VirtualDomain accepts in migrate_to
 
 
-@vocabulary(frozen=True)
+@immutable
 class Migration:
     """``libvirt.migration``: live migration of virtual machines.
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field, part
 
 _URL = re.compile(r"https?://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)?")
 
 
-@vocabulary(frozen=True)
+@immutable
 class SerialProbe:
     """``vms[].monitor.serial``: checks for recent output on the guest's first serial port."""
 
@@ -19,7 +19,7 @@ class SerialProbe:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class TcpProbe:
     """``vms[].monitor.tcp``: checks that a TCP port of the guest accepts connections."""
 
@@ -27,7 +27,7 @@ class TcpProbe:
     port: int = field("integer", "TCP port.", minimum=1, maximum=65535, example=5432)
 
 
-@vocabulary(frozen=True)
+@immutable
 class HttpProbe:
     """``vms[].monitor.http``: checks that the guest responds to an HTTP request."""
 
@@ -49,7 +49,7 @@ class HttpProbe:
         return self.url.startswith("https:")
 
 
-@vocabulary(frozen=True)
+@immutable
 class Monitor:
     """``vms[].monitor``: guest health checks. The VM is restarted if any of them fails."""
 
@@ -74,7 +74,7 @@ class Monitor:
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Watchdog:
     """``vms[].watchdog``: a virtual watchdog device, which the guest must feed."""
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Removable, field, state
 
 BRIDGE, DIRECT, ISOLATED, NAT, ROUTE = "bridge", "direct", "isolated", "nat", "route"
@@ -10,7 +10,7 @@ BRIDGE, DIRECT, ISOLATED, NAT, ROUTE = "bridge", "direct", "isolated", "nat", "r
 OWN_BRIDGE = (ISOLATED, NAT, ROUTE)
 
 
-@vocabulary(frozen=True)
+@immutable
 class Network(Removable):
     """``libvirt.networks[]``: a libvirt network, defined identically on every node."""
 

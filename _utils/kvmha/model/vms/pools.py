@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from kvmha.model.schema.classes import vocabulary
+from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Removable, field, parts, state
 
 DIR, LOGICAL, ISCSI = "dir", "logical", "iscsi"
 
 
-@vocabulary(frozen=True)
+@immutable
 class PoolVolume(Removable):
     """``libvirt.pools[].volumes[]``: a file or logical volume in the pool."""
 
@@ -28,7 +28,7 @@ class PoolVolume(Removable):
     )
 
 
-@vocabulary(frozen=True)
+@immutable
 class Pool(Removable):
     """``libvirt.pools[]``: a storage pool on each node, separate from the cluster's storage."""
 

@@ -6,10 +6,11 @@ A service that does not run is a fact. Only a reader that fails or is late gives
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum
 from typing import Any, TypeVar
 
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.stack.host.link_faults import LinkFault
 from kvmha.stack.notifications.format_message import Delay
@@ -30,7 +31,7 @@ def known(facts: T | Unknown) -> T | None:
     return None if isinstance(facts, Unknown) else facts
 
 
-@dataclass(frozen=True)
+@immutable
 class MinionState:
     """``busy`` are the Salt jobs that were changing the node before any other aspect was read."""
 
@@ -38,7 +39,7 @@ class MinionState:
     pillar_error: str = ""  # its pillar is not the master's
 
 
-@dataclass(frozen=True)
+@immutable
 class Membership:
     """Corosync's view. ``members`` include this node, and ``needed`` votes make quorum."""
 
@@ -51,7 +52,7 @@ class Membership:
     quorum_flags: tuple[str, ...] = ()  # 2Node, Qdevice, WaitForAll
 
 
-@dataclass(frozen=True)
+@immutable
 class Crm:
     """Pacemaker's view of the whole cluster. ``dc`` is empty while it has none.
 
@@ -79,7 +80,7 @@ class Crm:
     sick_hosts: Mapping[str, str] = field(default_factory=dict)  # with the reason
 
 
-@dataclass(frozen=True)
+@immutable
 class Hypervisor:
     """The state of each of libvirt's ``domains``; ``cpu_times`` of those without a heartbeat.
 
@@ -92,7 +93,7 @@ class Hypervisor:
     usage: Mapping[str, VmUsage] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Host:
     """Facts from the kernel's tables and from /run.
 
@@ -109,7 +110,7 @@ class Host:
     failed_migrations: Mapping[str, int] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Qemu:
     """The VM of each QEMU process, whatever libvirt says."""
 
@@ -117,7 +118,7 @@ class Qemu:
     pids: Mapping[str, int] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Link:
     """The knet link ``number`` from the node that reports it to ``peer``."""
 
@@ -126,7 +127,7 @@ class Link:
     connected: bool
 
 
-@dataclass(frozen=True)
+@immutable
 class Network:
     """Corosync's ``links``, and the faults of the VMs' uplinks."""
 
@@ -134,7 +135,7 @@ class Network:
     link_faults: tuple[LinkFault, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Watchdog:
     """Whether ``sbd`` runs, if the pillar has it; the driver of a watchdog that cannot stop."""
 
@@ -142,7 +143,7 @@ class Watchdog:
     nowayout: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Storage:
     """The state of the shared storage, as far as it is known without touching it."""
 
@@ -152,7 +153,7 @@ class Storage:
     failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test write hangs
 
 
-@dataclass(frozen=True)
+@immutable
 class Filesystems:
     """The result of a test write, by mount point: the ``used`` share, or why it is ``failing``."""
 
@@ -160,7 +161,7 @@ class Filesystems:
     failing: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class SbdDisks:
     """For each SBD disk its ``slots`` (node -> message), or why it is ``unreadable``."""
 
@@ -169,7 +170,7 @@ class SbdDisks:
     sbd_timeouts: Mapping[str, tuple[int, int]] = field(default_factory=dict)  # watchdog, msgwait
 
 
-@dataclass(frozen=True)
+@immutable
 class Disk:
     """A disk of the pillar on one host, see ``stack.disks.identity.device``."""
 
@@ -180,7 +181,7 @@ class Disk:
     number: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Devices:
     """The pillar's ``disks`` by path, and the name of the iSCSI ``initiator``."""
 
@@ -188,7 +189,7 @@ class Devices:
     initiator: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Redundancy:
     """The multipath maps by WWID. A host ``is_behind`` while one of its DRBD disks lacks data."""
 
@@ -196,21 +197,21 @@ class Redundancy:
     is_behind: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Labels:
     """The labels for which SELinux denies libvirt access, by mount point."""
 
     mislabelled: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Authkey:
     """A node is ``switching`` while corosync has not read the new key on its disk."""
 
     switching: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Configuration:
     """The VMs whose guest is ``monitored``, and the ``room`` for VMs, by the CIB on this host."""
 
@@ -219,56 +220,56 @@ class Configuration:
     memory: int = 0  # bytes of this host, without huge pages
 
 
-@dataclass(frozen=True)
+@immutable
 class Adoption:
     """Resource -> VM, for the VMs whose resource is not ``vm-NAME``."""
 
     adopted: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Serial:
     """The bytes of serial output of each VM that runs here with ``heartbeat: serial``."""
 
     heartbeats: Mapping[str, int] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Restarts:
     """The changes that each VM that runs here takes at its next start."""
 
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Tasks:
     """The job that works on each VM's files here."""
 
     jobs: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Moves:
     """The VMs that are ``moving`` a disk: they can neither migrate nor be resumed."""
 
     moving: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Catalogues:
     """The VMs that have snapshots, on the filesystems that are mounted here."""
 
     vm_snapshots: Mapping[str, Usage] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Failovers:
     """The result of each VM's last failover test, on the filesystems that are mounted here."""
 
     proofs: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class VmBackups:
     """The history of each VM's backups, on the filesystems that are mounted here."""
 
@@ -277,7 +278,7 @@ class VmBackups:
     backups_error: str = ""  # of vm_backups.directory
 
 
-@dataclass(frozen=True)
+@immutable
 class Services:
     """The fault of each of kvmha's own units that has one, and why no VM could start now."""
 
@@ -285,7 +286,7 @@ class Services:
     host_faults: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Events:
     """Fencings in Pacemaker's log and in the watcher's records; late messages by recipient."""
 
@@ -294,21 +295,21 @@ class Events:
     undelivered: Mapping[str, Delay] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Schedule:
     """The transitions that have not begun, by resource. Only the DC has any."""
 
     scheduled: Mapping[str, Transition] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Overrides:
     """The operators' ``marks``, as from ``pacemaker.marks``. Only the DC has any."""
 
     marks: tuple[Mapping[str, Any], ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Comparison:
     """For each part of the node its ``drift`` from the pillar, or why it is ``uncompared``."""
 
@@ -316,7 +317,7 @@ class Comparison:
     uncompared: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Examination:
     """Digests of ``files`` by path and of ``test_files`` by filesystem and writer.
 
@@ -329,7 +330,7 @@ class Examination:
     unexamined: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class CorosyncSettings:
     """The settings of the running corosync, and ``two_node`` of its file."""
 
@@ -340,7 +341,7 @@ class CorosyncSettings:
     network_work: bool = False  # is announced; ``token`` is the one that returns afterwards
 
 
-@dataclass(frozen=True)
+@immutable
 class CibSettings:
     """The ``properties`` for fencing and quorum, and the pillar's constraints that the CIB lacks.
 
@@ -352,7 +353,7 @@ class CibSettings:
     lacking: tuple[tuple[str, str, str], ...]
 
 
-@dataclass(frozen=True)
+@immutable
 class Settings:
     """The settings in force; None for a service that is not in use. Only the DC reads the CIB."""
 

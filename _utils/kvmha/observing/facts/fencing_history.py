@@ -12,9 +12,10 @@ does, as long as it is kept. Where only one device can fence a node, it was that
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD
@@ -27,7 +28,7 @@ WATCHDOG = "watchdog"
 _HUMAN = "a human"
 
 
-@dataclass(frozen=True)
+@immutable
 class NodeFencing:
     """That ``node`` was fenced: ``time`` in seconds since 1970, 0.0 for never.
 

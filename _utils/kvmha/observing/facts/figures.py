@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.history.entry import Entry
 from kvmha.stack.vms.usage.readings import VmUsage
 
 EVENTS = 20  # on the page
 
 
-@dataclass(frozen=True)
+@immutable
 class Space:
     """Bytes of a filesystem or volume group."""
 
@@ -19,7 +20,7 @@ class Space:
     free: int
 
 
-@dataclass(frozen=True)
+@immutable
 class Figures:
     """A host's ``memory`` in bytes, its ``cpus``, and the last entries of its ``history``.
 

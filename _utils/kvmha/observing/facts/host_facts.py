@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, field
 
+from kvmha.core.immutable import immutable
 from kvmha.observing.facts.aspects import Disk
 from kvmha.stack.storage.growth.desired import Layer
 
 
-@dataclass(frozen=True)
+@immutable
 class HostDisks:
     """The pillar's disks by path. ``pending`` are logins and multipath names that are to come."""
 
@@ -19,10 +20,11 @@ class HostDisks:
     sbd_runs: bool = False
 
 
-@dataclass(frozen=True, kw_only=True)
+@immutable
 class HostFacts(HostDisks):
     """A fact has a default only if a host may omit it, or if that permits nothing dangerous."""
 
+    _: KW_ONLY
     version: str
     hostname: str
     time: float

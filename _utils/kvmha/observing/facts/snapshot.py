@@ -7,12 +7,12 @@ that some node has reported, so an empty result proves no absence. Ask ``unknown
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, TypeVar
 
 from kvmha.core import serialize
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts import aspects, flat
@@ -28,7 +28,7 @@ HALTED = ("paused", "pmsuspended")  # states of libvirt's
 _ASPECT_OF = {aspect.facts: aspect for aspect in Aspect}
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedNode:
     """One node's answer. The properties are True only if that is known."""
 
@@ -161,7 +161,7 @@ class ObservedNode:
         return self.is_quorate and not self.unknown(Aspect.HYPERVISOR) and not self.failing_mounts
 
 
-@dataclass(frozen=True)
+@immutable
 class Snapshot:
     """All nodes at one look. ``time`` is in seconds since the epoch, by the master's clock.
 

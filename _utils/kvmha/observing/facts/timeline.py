@@ -7,7 +7,9 @@ may have been longer by one interval at each end, and one between two looks is n
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from kvmha.core.immutable import immutable
 
 BOTH = " and "  # between the nodes of what is in two places, which is a mistake to be seen
 
@@ -17,7 +19,7 @@ def hosts_of(place: str) -> tuple[str, ...]:
     return tuple(host for host in place.split(BOTH) if host)
 
 
-@dataclass(frozen=True)
+@immutable
 class Sample:
     """One look: ``time`` in seconds, each VM or address that is somewhere with its node (several
     are joined by BOTH), and each probe with whether it was answered."""
@@ -27,7 +29,7 @@ class Sample:
     answers: Mapping[str, bool] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Event:
     """A difference between a look and the one before; ``bad`` is one that somebody has to see."""
 
@@ -41,7 +43,7 @@ class Event:
         return f"{self.time:8.1f} s  {self.name:<12} {self.what}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Gap:
     """A time in which something was missing; ``end`` is None when it was so to the last look."""
 

@@ -7,9 +7,10 @@ checks that matter to it. ``docs/reference/status-codes.md`` says what each code
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from kvmha.core.errors import Problem, texts
+from kvmha.core.immutable import immutable
 from kvmha.core.printable import short
 from kvmha.core.unknown import Unknown
 from kvmha.model.cluster import ClusterSpec
@@ -39,7 +40,7 @@ from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.fencing import failover_result
 
 
-@dataclass(frozen=True)
+@immutable
 class Check:
     """Functions that judge. The check fails while an aspect that it ``needs`` is unknown.
 

@@ -6,9 +6,10 @@ They are those of the status, see ``kvmha.observing.problems.checks``.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import Snapshot
@@ -20,7 +21,7 @@ from kvmha.stack.resources import migration_time
 from kvmha.stack.resources.retries import GIVEN_UP
 
 
-@dataclass(frozen=True)
+@immutable
 class Gate:
     """Names from ``checks.CHECKS``, and the time until the gate is given up."""
 

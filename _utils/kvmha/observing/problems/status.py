@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage.lvm import CLVMD, LVMLOCKD, SHARED
@@ -20,7 +21,7 @@ from kvmha.stack.resources.domains import AGENTS
 from kvmha.stack.resources.overlay import flatten
 
 
-@dataclass(frozen=True)
+@immutable
 class LinkState:
     """The knet link ``number`` between two nodes; ``broken`` are those who say so.
 
@@ -32,7 +33,7 @@ class LinkState:
     broken: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Device:
     """A fencing device: Pacemaker has ``resource`` active on ``nodes``; it can fence ``fences``."""
 
@@ -42,7 +43,7 @@ class Device:
     fences: tuple[str, ...]
 
 
-@dataclass(frozen=True)
+@immutable
 class Place:
     """Where a VM or an address is: ``nodes`` by the hosts themselves, ``believed`` by Pacemaker.
 
@@ -59,7 +60,7 @@ class Place:
     state: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Store:
     """A filesystem or the locks of a volume group: ``nodes`` have it now, all should if shared."""
 
@@ -71,7 +72,7 @@ class Store:
     unknown: tuple[str, ...] = ()  # the nodes that cannot tell
 
 
-@dataclass(frozen=True)
+@immutable
 class Status:
     """All of it. ``quorum`` ({node: why it has quorum or not}) is in words.
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.in_parallel import Tasks, at_once
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
@@ -13,7 +13,7 @@ from kvmha.stack.node_calls import NodeContext
 IF_LATE = "; if the host is only busy, raise deadlines.check in the pillar"
 
 
-@dataclass(frozen=True)
+@immutable
 class Look:
     """One request on this node: see ``on_node.observe``. ``spec`` has only the VMs asked for."""
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import is_vm_resource, vm_resource
 from kvmha.core.serialize import to_dict
 from kvmha.core.typed_values import INFINITY, score_text
@@ -25,7 +25,7 @@ _POLICIES = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Explanation:
     """Why ``resource`` is on ``now`` and will be on ``then``; ``headline`` is the short of it.
 
@@ -40,7 +40,7 @@ class Explanation:
     nodes: tuple[NodeReason, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Placement:
     """A node's answer: its ``dc``, and an ``explanation`` if it has run the scheduler."""
 

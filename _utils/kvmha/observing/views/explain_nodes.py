@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.typed_values import INFINITY, score_text
 from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
 from kvmha.stack.pacemaker.cib.read import Pair, Reading, Wish, number
@@ -14,7 +14,7 @@ from kvmha.stack.resources.retries import retried
 _CLEAR = "crm_resource --clear --resource"
 
 
-@dataclass(frozen=True)
+@immutable
 class NodeReason:
     """A node with the scheduler's ``score`` for the resource there.
 

@@ -6,12 +6,13 @@ Source: Prometheus' documentation, "Exposition formats", text-based format.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
+from kvmha.core.immutable import immutable
 from kvmha.core.settings_file import text_of
 
 
-@dataclass(frozen=True)
+@immutable
 class Sample:
     """One value with its labels."""
 
@@ -19,7 +20,7 @@ class Sample:
     labels: Mapping[str, str] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Metric:
     """A gauge, or a counter if its name ends in ``_total``. No two samples have the same labels."""
 

@@ -6,9 +6,10 @@ Every node tells its own view: that of a partition differs, and that is what ale
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
@@ -25,7 +26,7 @@ from kvmha.stack.vms.usage.readings import VmUsage
 _PHASES = ("seconds", "detection", "fencing", "start")
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """The readings of ``node``. A part that is named in ``errors`` has no sample but ``up`` = 0.
 

@@ -6,19 +6,19 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from importlib import import_module
 from pathlib import Path
 from types import ModuleType
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.operations.cli.arguments import FILE, HOST, MINION, VM, Parser
 
 _FILE = "names.json"
 
 
-@dataclass(frozen=True)
+@immutable
 class Names:
     """The names in a cluster's pillar."""
 

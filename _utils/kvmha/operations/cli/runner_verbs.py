@@ -7,7 +7,8 @@ import re
 import shlex
 import textwrap
 from collections.abc import Mapping
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 _PUBLIC = re.compile(r"^def ([a-z]\w*)\(", re.MULTILINE)
 _KEYWORD = re.compile(r"``(\w+)=[A-Z]+``")  # how a docstring names those of ``**more``
@@ -45,7 +46,7 @@ On a terminal, a deployment or an interruption shows its preview and asks."""
 WIDTH = 79
 
 
-@dataclass(frozen=True)
+@immutable
 class Parameter:
     """An argument of a runner function; ``types`` are the alternatives of its annotation."""
 
@@ -61,7 +62,7 @@ class Parameter:
         return "str" in self.types and self.types.isdisjoint({"bool", collection})
 
 
-@dataclass(frozen=True)
+@immutable
 class Verb:
     """A runner ``function``. ``files`` is the help for its ``*paths``, if any."""
 

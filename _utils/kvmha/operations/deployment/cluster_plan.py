@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from kvmha.core import printable
 from kvmha.core.address import LIVE
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Problem, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, known
@@ -26,7 +27,7 @@ REFUSED, LATER, VM_BROKEN = "STEP_REFUSED", "LATER", "VM_BROKEN"  # see ``unplan
 _LONG = 160  # characters of a line
 
 
-@dataclass(frozen=True)
+@immutable
 class Part:
     """The plans of one step, by who has them; ``allow`` is what it may disrupt by itself."""
 
@@ -55,7 +56,7 @@ class Part:
         return Plan.joined(self.plans.values()).notes
 
 
-@dataclass(frozen=True)
+@immutable
 class Line:
     """A change, and all who have it."""
 
@@ -84,7 +85,7 @@ def brief(change: Change) -> str:
     return replace(change, old=" ".join(old), new=" ".join(new)).text()
 
 
-@dataclass(frozen=True)
+@immutable
 class ClusterPlan:
     """What would be done, in order. ``refused`` are the lines that need permission.
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 
 if TYPE_CHECKING:  # many commands load this file, and few need these
@@ -17,7 +18,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 
-@dataclass(frozen=True)
+@immutable
 class Move:
     """Pacemaker moves ``resource``, which runs the domain ``vm``: live, or by a restart.
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
@@ -23,7 +23,7 @@ from kvmha.stack.stages.stages import stages
 from kvmha.stack.stages.steps import MasterStep, NodeSls, Stage, Step
 
 
-@dataclass(frozen=True)
+@immutable
 class Due:
     """``steps`` is SLS -> ID of a step -> the nodes that run it; an SLS that it omits runs whole.
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.wait import eventually
 
 
-@dataclass(frozen=True)
+@immutable
 class Times:
     """The VM's new ``host``, and the ``seconds`` of the failover with their three parts."""
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 
 from kvmha.core.address import NODE, PRIMITIVE, Address
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change
 from kvmha.core.typed_values import duration_of
 from kvmha.core.values import whole_seconds
@@ -28,7 +28,7 @@ _KEYS = {  # that the time depends on, by kind
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class FailoverTime:
     """The ``seconds`` until a VM has started elsewhere, and their parts, for the slowest node.
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.resources import migration_time
 from kvmha.stack.stages import node_steps
@@ -19,7 +19,7 @@ HIGHSTATE = "kvmha.node"
 _JOINING = 1800  # seconds; the nodes of a new cluster start their highstates when they like
 
 
-@dataclass(frozen=True)
+@immutable
 class Node:
     """The node that renders. ``awaits_disks``: this is a preview before its login to the SAN.
 

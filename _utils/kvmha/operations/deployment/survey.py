@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import KW_ONLY, field, replace
 from typing import Any
 
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import from_dict
 from kvmha.observing.facts.host_facts import HostFacts
@@ -15,7 +16,7 @@ from kvmha.stack.fencing.desired_disk_change import SbdSetup
 from kvmha.stack.stages.steps import Step
 
 
-@dataclass(frozen=True)
+@immutable
 class StepPlan:
     """A step's plan, or the disks that it waits for (``later``), or why there is none."""
 
@@ -25,7 +26,7 @@ class StepPlan:
     is_refused: bool = False
 
 
-@dataclass(frozen=True, kw_only=True)
+@immutable
 class Answer(HostFacts):
     """A node that ``is_able`` plans for the cluster. ``code`` is the fingerprint of its library.
 
@@ -33,6 +34,7 @@ class Answer(HostFacts):
     record of the host's hardware was checked, and is current.
     """
 
+    _: KW_ONLY
     code: str
     node: ObservedNode
     plans: Mapping[str, StepPlan]
@@ -53,7 +55,7 @@ _NOTHING = StepPlan()
 Answers = Mapping[str, Answer]
 
 
-@dataclass(frozen=True)
+@immutable
 class Survey:
     """Each node that was asked has one of the ``answers``, or one of the ``failures``.
 

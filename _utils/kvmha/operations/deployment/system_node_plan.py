@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, field
 from typing import Any, cast
 
 from kvmha import __version__
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import once, one_look
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
@@ -195,7 +196,7 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
     return [f"folder:{folder}" for folder in idle], notes
 
 
-@dataclass(frozen=True)
+@immutable
 class StepPlanner:
     """Plans steps by the minion's functions, ``salt``, for ``document``, which is ``cluster``.
 

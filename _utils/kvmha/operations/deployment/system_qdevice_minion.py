@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import Deadlines
 from kvmha.stack.corosync import qdevice
 from kvmha.stack.host import packages
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 
 
-@dataclass(frozen=True)
+@immutable
 class Signed:
     """A node's ``certificate`` and that of its ``authority``, as PEM."""
 

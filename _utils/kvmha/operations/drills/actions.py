@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from itertools import permutations
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import EVERYWHERE, NETWORK_LOSS, Step, selector
 from kvmha.observing.facts.snapshot import Snapshot
@@ -25,7 +26,7 @@ _MAYBE = (*STORAGE_LOSS, "kill pacemakerd", "kill sbd")
 _MOVING = ("kill_guest", "migrate")
 
 
-@dataclass(frozen=True)
+@immutable
 class Action:
     """A fault on ``node`` with all it is told, by names; without a node, on all of them.
 
@@ -64,7 +65,7 @@ class Action:
         return f"{self.fault} on {self.node or 'all nodes'}{f' ({arguments})' if arguments else ''}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Standing:
     """What is in force: cuts, nodes that are lost, and how the nodes stood before."""
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import ABORT_MIGRATION, ARRAY_FAULTS, NETWORK_LOSS, Drill, Step
@@ -36,7 +36,7 @@ Verdict = tuple[str, tuple[str, ...]]
 _TELLING = (Aspect.HYPERVISOR, Aspect.QEMU, Aspect.HOST, Aspect.STORAGE)
 
 
-@dataclass(frozen=True)
+@immutable
 class Setting:
     """A drill and the cluster it is run on, with what follows from both."""
 

@@ -9,9 +9,10 @@ itself counts at once.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from itertools import combinations
 
+from kvmha.core.immutable import immutable
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -40,7 +41,7 @@ _Broken = tuple[str, tuple[str, ...], str]
 _UNWRITTEN = 35.0
 
 
-@dataclass(frozen=True)
+@immutable
 class Terms:
     """What is watched, and how long what is allowed; seconds.
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.immutable import immutable
 from kvmha.core.names import confirms
 from kvmha.core.plan import Action as ChangeAction
 from kvmha.core.plan import Change, Disruption, Plan
@@ -28,7 +28,7 @@ FENCING_OFF = (
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Planned:
     """A step as it would be done now: what, on whom, what may follow."""
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
+from kvmha.core.immutable import immutable
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.stack.corosync.quorum import Cut, Outcome
@@ -14,7 +15,7 @@ AS_PREDICTED, NOT_PREDICTED, BROKEN = "as predicted", "not predicted", "broken"
 WRONG = frozenset({NOT_PREDICTED, BROKEN})
 
 
-@dataclass(frozen=True)
+@immutable
 class StepRecord:
     """One step: what was done, what might follow, what did.
 
@@ -35,7 +36,7 @@ class StepRecord:
     why: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Breach:
     """An invariant that was broken: which, when (seconds since the beginning), the evidence.
 
@@ -48,7 +49,7 @@ class Breach:
     about: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Absence:
     """The longest time that a VM or address was away, beside the worst that timeouts imply.
 
@@ -61,7 +62,7 @@ class Absence:
     parts: Mapping[str, float] = field(default_factory=dict)  # token, fencing, start, ...
 
 
-@dataclass(frozen=True)
+@immutable
 class Record:
     """One drill. ``began`` is an ISO 8601 time in UTC; ``id`` is ``SCENARIO-BEGAN``, file-safe.
 

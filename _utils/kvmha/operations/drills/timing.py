@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import (
@@ -35,7 +35,7 @@ _OUTAGE = 60.0
 _IPADDR_START = 20.0  # start timeout that ocf:heartbeat:IPaddr2 advertises
 
 
-@dataclass(frozen=True)
+@immutable
 class Timing:
     """Seconds between snapshots; until a change of members can show, a monitor has found out, nodes
     have joined, a step, healing, a stop of everything must have ended.

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
 
 from kvmha.core.errors import output_of
+from kvmha.core.immutable import immutable
 
 _LINK = re.compile(r"LINK ID (\d+)")
 # corosync 3.1 has `nodeid:  2:  connected`; 3.0 `nodeid  2:  link enabled:1  link connected:1`.
@@ -19,7 +19,7 @@ _FIELD = re.compile(r"^([\w ]+?):[ \t]+(.*?)[ \t]*$", re.MULTILINE)
 _MEMBER = re.compile(r"^ *(\d+) +\d+ +(?:.* )?(\S+)$", re.MULTILINE)
 
 
-@dataclass(frozen=True)
+@immutable
 class Quorum:
     """What corosync-quorumtool tells of this node's partition.
 

@@ -11,11 +11,11 @@ from __future__ import annotations
 import dataclasses
 import functools
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 from kvmha.model.corosync import CorosyncPart
 from kvmha.model.schema import kinds
 from kvmha.model.schema.fields import Meta, class_of
@@ -42,7 +42,7 @@ _ON_OFF = frozenset(
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Option:
     """A field of a scope: its place in the pillar, its path in the file, its Meta."""
 

@@ -7,16 +7,17 @@ Sources: votequorum(5) and its ``calculate_quorum``, corosync-qdevice(8), Pacema
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from itertools import combinations, product
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 
 Members = frozenset[str]
 Cut = tuple[str, str]  # two nodes between which no packet passes
 
 
-@dataclass(frozen=True)
+@immutable
 class Partition:
     """Nodes that agree on being each other's only members; ``dc`` is empty without one."""
 
@@ -25,7 +26,7 @@ class Partition:
     dc: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Outcome:
     """One way in which a cluster may stand: its partitions, and nodes that are to be fenced."""
 
@@ -33,7 +34,7 @@ class Outcome:
     fenced: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Rules:
     """Who has how many votes, and what makes them enough.
 
@@ -57,7 +58,7 @@ class Rules:
     policy: str = "stop"
 
 
-@dataclass(frozen=True)
+@immutable
 class Graph:
     """Who is up, and which pairs cannot talk: the first of a cut is the node that holds it.
 
@@ -73,7 +74,7 @@ class Graph:
         return (node, peer) not in self.cuts and (peer, node) not in self.cuts
 
 
-@dataclass(frozen=True)
+@immutable
 class Before:
     """How the nodes stood: the members that each had, the votes that each expects.
 

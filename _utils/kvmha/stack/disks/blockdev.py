@@ -15,7 +15,6 @@ import shlex
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -23,6 +22,7 @@ from typing import Any
 from kvmha.core import records
 from kvmha.core.consent import NO_NOTE, UNKNOWN, Note, Signature, described
 from kvmha.core.errors import KvmhaError, StalePlan, TimedOut
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
@@ -37,7 +37,7 @@ _READS_AT_ONCE = 8
 _LOCK_TIMEOUT = 10.0  # seconds: udev locks a disk for moments, and looks at it
 
 
-@dataclass(frozen=True)
+@immutable
 class Held:
     """A device that this run has for itself.
 
@@ -49,7 +49,7 @@ class Held:
     stamp: str
 
 
-@dataclass(frozen=True)
+@immutable
 class _StoredNote:
     """A ``Note``, with the ``identity`` of the disk that it was written to."""
 

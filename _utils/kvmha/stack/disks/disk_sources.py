@@ -11,10 +11,10 @@ import posixpath
 import re
 import string
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.domain import Domain
 from kvmha.model.domain.disks import DiskSource, DomainDisk
@@ -33,7 +33,7 @@ _WWID = re.compile(
 _MAPPED = re.compile(r"/dev/mapper/(?P<group>(?:[^/-]|--)+)-(?P<volume>(?:[^/-]|--)+)\Z")
 
 
-@dataclass(frozen=True)
+@immutable
 class Source:
     """What one disk, or shared folder, of VM ``vm`` stands on.
 

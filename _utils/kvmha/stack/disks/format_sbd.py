@@ -10,7 +10,8 @@ from __future__ import annotations
 
 import struct
 import uuid
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 MAGIC = b"SBD_SBD_"
 MESSAGES = ("clear", "test", "reset", "off", "exit", "crashdump")
@@ -18,7 +19,7 @@ _HEADER = struct.Struct(">8sBBxxIIIIIB16s")
 _SLOT = struct.Struct(">B64s")
 
 
-@dataclass(frozen=True)
+@immutable
 class Timeouts:
     """The timeouts that a header carries, in seconds."""
 
@@ -34,7 +35,7 @@ class Timeouts:
         return text
 
 
-@dataclass(frozen=True)
+@immutable
 class Header:
     """A header; ``uuid`` is empty before version 2.1."""
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum, auto
 from itertools import combinations
 
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD
 
@@ -15,7 +16,7 @@ Disks = tuple[str, ...]
 _MANUAL = "docs/how-to/fencing.md#change-the-sbd-disks"
 
 
-@dataclass(frozen=True)
+@immutable
 class SbdSetup:
     """SBD on a node whose cluster fences with it.
 
@@ -54,7 +55,7 @@ class Method(Enum):
     REMOVE = auto()  # other devices fence, and the resource goes
 
 
-@dataclass(frozen=True)
+@immutable
 class Way:
     """A ``method``, with the disks of its ``bridge`` or the ``reason`` for its stop."""
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from kvmha.core import consent
 from kvmha.core.consent import Objection, Signature, Stamp
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan, differences
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import boolean, whole_seconds
@@ -34,7 +35,7 @@ AT_START = "SBD_DELAY_START"  # right when sbd starts again, and no matter until
 _YES_NO = {"SBD_PACEMAKER", "SBD_DELAY_START"}
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedNode:
     """What was observed on a node. A file that does not exist is None.
 
@@ -53,7 +54,7 @@ class ObservedNode:
     rule_file: str | None = None
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedDevice:
     """What was observed of one of SBD's disks; ``error`` is why it cannot be read.
 

@@ -6,18 +6,19 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import MISSING, asdict, dataclass, field, fields, is_dataclass
+from dataclasses import MISSING, asdict, field, fields, is_dataclass
 from typing import Any
 
 from kvmha.core import serialize
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.secrets import without_secrets
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.first_release import as_it_was_read
 
 
-@dataclass(frozen=True)
+@immutable
 class FailoverResult:
     """A VM that came back: on which host, and the seconds of each part.
 

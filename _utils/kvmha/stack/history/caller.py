@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 
-@dataclass(frozen=True)
+@immutable
 class Caller:
     """``user`` is as Salt names one: ``sudo_alice`` for root through sudo."""
 

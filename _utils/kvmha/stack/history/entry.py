@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from kvmha.core.immutable import immutable
 
 COMMAND, STARTED, STOPPED, MOVED = "command", "started", "stopped", "moved"
 BEGUN, DONE, FAILED, INTERRUPTED, KILLED = "begun", "done", "failed", "interrupted", "killed"
@@ -14,7 +16,7 @@ LATEST = 2.0**33  # seconds since 1970; a later time is damage
 _YEAR = 366 * 86_400
 
 
-@dataclass(frozen=True)
+@immutable
 class Entry:
     """An event, a task or a command, as ``host`` has recorded it by its own clock.
 

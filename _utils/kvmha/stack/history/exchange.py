@@ -6,10 +6,11 @@ import base64
 import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from kvmha.core import records
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.stack.agents.state import HISTORY_NOTICE
 from kvmha.stack.history.store import Batch, Store
@@ -22,7 +23,7 @@ _SENDERS = 2  # hosts that offer the same lines: the watcher of one may be stopp
 _OFFERED, _RETRY, _TIMEOUT = 60.0, 600.0, 10.0  # seconds
 
 
-@dataclass(frozen=True)
+@immutable
 class Notice:
     """A host's attribute: the last number in each of its logs, and lines that another lacks."""
 

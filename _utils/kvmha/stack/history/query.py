@@ -6,12 +6,12 @@ import re
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from datetime import datetime, timezone
 from fnmatch import fnmatchcase
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.values import age, milliseconds, utc
 from kvmha.stack.history.entry import (
     BEGUN,
@@ -29,7 +29,7 @@ from kvmha.stack.history.entry import (
 _NOTICED = 15.0  # seconds after a command in which a watcher may notice its effect
 
 
-@dataclass(frozen=True)
+@immutable
 class Query:
     """The entries between two times about ``vms``, which are names or patterns; or about all.
 

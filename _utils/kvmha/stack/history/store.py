@@ -13,11 +13,12 @@ import secrets
 import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.stack.history.entry import BEGUN, KILLED, Entry, merged, worth_keeping
 
 ROOT = Path("/")
@@ -28,7 +29,7 @@ _LINE = re.compile(r"\d{16} \{[ -~]*\"version\": \d+\}")
 _ORIGIN = re.compile(r"[0-9a-f]{8}")
 
 
-@dataclass(frozen=True)
+@immutable
 class Batch:
     """The ``lines`` of the log ``origin`` that follow the number ``after``."""
 
@@ -37,7 +38,7 @@ class Batch:
     lines: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Store:
     """The logs in ``folder``. While that cannot be written, new entries go to ``spare``."""
 

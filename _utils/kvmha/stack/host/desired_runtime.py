@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 FOLDER = "/var/lib/kvmha/runtime"
 LIBRARY, LAUNCHER = f"{FOLDER}/library.zip", f"{FOLDER}/launch"
@@ -51,7 +52,7 @@ exit 127
 OWN_PART = "finish-poweroff"  # the verb that the unit of a power-off runs
 
 
-@dataclass(frozen=True)
+@immutable
 class Service:
     """``name``.service, which needs ``modules``; ``files`` maps the paths of units to texts.
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import records
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import duration
@@ -15,7 +15,7 @@ from kvmha.stack.host.desired_runtime import LAUNCH, Service
 _OURS = "# Managed by kvmha.\n"
 
 
-@dataclass(frozen=True)
+@immutable
 class Settings:
     """What every timer reads: the name of this ``node``, and the pillar's document ``spec``."""
 
@@ -23,7 +23,7 @@ class Settings:
     spec: Mapping[str, Any]
 
 
-@dataclass(frozen=True)
+@immutable
 class Timer:
     """The units ``name``.timer and .service, which run ``module``; that reads ``config``."""
 

@@ -6,13 +6,14 @@ A platform is chosen from Salt's grains. ``docs/reference/platforms.md`` is gene
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any, NamedTuple
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 
 
-@dataclass(frozen=True)
+@immutable
 class Platform:
     """What one distribution calls the things we need.
 

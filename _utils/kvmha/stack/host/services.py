@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import values
 from kvmha.core.errors import CommandFailed
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.host.processes import link
@@ -16,7 +16,7 @@ _STATES = "Id,LoadState,ActiveState,UnitFileState"
 UNIT_FOLDER = "/etc/systemd/system"
 
 
-@dataclass(frozen=True)
+@immutable
 class Unit:
     """What should be true of one unit: a service, unless its name has another suffix.
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.agents.state import SICK
 from kvmha.stack.pacemaker.format_crm_mon import ClusterState
 
@@ -20,7 +21,7 @@ _WELL_AFTER = 20
 HELPERS = ("virtlockd", "virtlogd")
 
 
-@dataclass(frozen=True)
+@immutable
 class Fault:
     """``part`` is a daemon or a mount point; ``text`` names it too."""
 

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.stack.vms.domain.needs import Needs
 
 ABSENT = "absent"
 
 
-@dataclass(frozen=True)
+@immutable
 class Question:
     """The node compares itself with the XML files of ``vms``, and with ``needs`` from other nodes.
 
@@ -29,7 +30,7 @@ class Question:
     compares_disks: bool = False  # of those ``vms`` that it runs, with their XML files
 
 
-@dataclass(frozen=True)
+@immutable
 class Tpm:
     """A host's support for the TPM of one domain. ``obstacle`` is why it cannot migrate."""
 
@@ -38,7 +39,7 @@ class Tpm:
     obstacle: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Fit:
     """A domain's ``needs``, and the things that one host has ``found``: kind -> name -> exists."""
 
@@ -62,7 +63,7 @@ class Fit:
         ) and all({*names} <= {*self.found.get(kind, ())} for kind, names in needs.things.items())
 
 
-@dataclass(frozen=True)
+@immutable
 class Start:
     """The next start of a VM. With an ``xml_fault``, such as ABSENT, the pillar gives its needs."""
 
@@ -72,7 +73,7 @@ class Start:
     refusal: str = ""  # libvirt's reason against the XML file
 
 
-@dataclass(frozen=True)
+@immutable
 class Running:
     """A running domain, and the reasons that keep it on its host; ``jobs`` end by themselves."""
 
@@ -82,7 +83,7 @@ class Running:
     local_disks: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class HostCpu:
     """The named ``models`` that work on a host, all ``known`` ones, and its own CPU."""
 
@@ -92,7 +93,7 @@ class HostCpu:
     host_features: tuple[str, ...]
 
 
-@dataclass(frozen=True)
+@immutable
 class Offer:
     """A node's answer to a ``Question``. ``memory`` and ``huge_pages`` are free bytes."""
 

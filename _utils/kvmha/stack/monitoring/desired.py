@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import records
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import duration
 from kvmha.model.cluster import ClusterSpec
@@ -20,7 +20,7 @@ METRICS = Timer(
 SERVICE, TIMER, UNIT = METRICS.service_path, METRICS.timer_path, METRICS.unit
 
 
-@dataclass(frozen=True)
+@immutable
 class MetricsSettings(Settings):
     """``monitoring.json``: the metrics go to ``path``; ``exporter`` is a service that we start."""
 
@@ -30,7 +30,7 @@ class MetricsSettings(Settings):
     sbd_config: str
 
 
-@dataclass(frozen=True)
+@immutable
 class Here:
     """A node: the cluster, the pillar's document (which holds no secrets), and its own name."""
 

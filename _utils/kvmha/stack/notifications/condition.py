@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from kvmha.core.immutable import immutable
 
 
-@dataclass(frozen=True)
+@immutable
 class Condition:
     """``kind`` is the message's event; with ``subject`` it identifies the problem.
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.printable import some
 from kvmha.core.values import age
@@ -25,7 +26,7 @@ _RECOVERY = 300.0  # seconds for the VMs of a host to start elsewhere
 _NAMED = 10  # VMs in a list
 
 
-@dataclass(frozen=True)
+@immutable
 class Event:
     """What a recipient gets from the DC, or else from the node ``sender``.
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import html
 import json
 import re
-from dataclasses import dataclass
 from email.message import EmailMessage
 from email.utils import formatdate
 
+from kvmha.core.immutable import immutable
 from kvmha.core.printable import short
 from kvmha.core.values import utc
 
@@ -20,7 +20,7 @@ _TEAMS = "/triggers/manual/paths/invoke"
 _DISCORD_LONGEST = 2000  # characters
 
 
-@dataclass(frozen=True)
+@immutable
 class Message:
     """One ``sentence`` for the recipient ``to``; ``error`` is why its last delivery failed.
 
@@ -39,7 +39,7 @@ class Message:
     resolves: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Delay:
     """The age of the oldest message that waits for a recipient, and its last ``error``."""
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import timestamp
 from kvmha.stack.pacemaker import format_tools
@@ -20,7 +21,7 @@ _CHANGING = ("Starting", "Stopping", "Migrating")
 NOTICED = 30.0  # seconds after a fencing in which Pacemaker may list the host as online and as DC
 
 
-@dataclass(frozen=True)
+@immutable
 class Fencing:
     """An attempt to fence a host, by the node ``by``, that ended at ``time``."""
 
@@ -28,7 +29,7 @@ class Fencing:
     by: str
 
 
-@dataclass(frozen=True)
+@immutable
 class Failure:
     """A failed ``action`` of the VM or the storage resource ``name`` on ``host``."""
 
@@ -45,7 +46,7 @@ class Failure:
         return f"{self.action}: {self.reason}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Resource:
     """A VM or a storage resource that works on ``hosts``. It ``is_stopped`` on purpose."""
 
@@ -56,7 +57,7 @@ class Resource:
     is_clone: bool
 
 
-@dataclass(frozen=True)
+@immutable
 class Look:
     """``online`` and ``absent`` are all nodes; of the latter, ``unclean`` ones await fencing.
 

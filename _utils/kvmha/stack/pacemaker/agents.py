@@ -5,11 +5,12 @@ from __future__ import annotations
 import contextlib
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker import format_agent
 from kvmha.stack.pacemaker.format_agent import Metadata
@@ -24,7 +25,7 @@ _STAMP = re.compile(r"<!-- kvmha ([^\n]*) -->\n\Z")
 _WITHOUT = ("systemd", "service", "lsb", "upstart", "nagios")
 
 
-@dataclass(frozen=True)
+@immutable
 class AgentUse:
     """A resource as its agent sees it.
 
@@ -40,7 +41,7 @@ class AgentUse:
     ops: tuple[tuple[str, Mapping[str, str]], ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Checked:
     """What a check found: mistakes, advice, and the agents of which nothing is known here.
 

@@ -13,13 +13,13 @@ import re
 import time
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from itertools import dropwhile, pairwise, takewhile
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.values import timestamp, utc
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import marks as cib_marks
@@ -33,7 +33,7 @@ _BURST = 60.0
 _MOST = 100  # files that are read
 
 
-@dataclass(frozen=True)
+@immutable
 class _Version:
     """One version of the CIB: its text, and what its root element says of it."""
 

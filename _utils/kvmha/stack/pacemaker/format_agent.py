@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import typed_values, values, xml_text
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.typed_values import Parameter
 from kvmha.stack.pacemaker.options import FENCING_DEVICE, UNKNOWN
 
@@ -26,7 +26,7 @@ _FEW = 10  # as many names as a person reads in a hint
 _SUPPLIED = ("action", "port", "plug", "nodename")
 
 
-@dataclass(frozen=True)
+@immutable
 class Action:
     """An action that an agent offers; times as it writes them, None where it says nothing."""
 
@@ -37,7 +37,7 @@ class Action:
     depth: str | None = None
 
 
-@dataclass(frozen=True)
+@immutable
 class Metadata:
     """An agent's description of itself; ``fencing`` tells that it is a fencing device's."""
 

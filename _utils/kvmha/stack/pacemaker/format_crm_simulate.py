@@ -9,11 +9,12 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Placement
 
 _FENCER = "stonith:"
@@ -33,7 +34,7 @@ _REASONS = (
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Action:
     """An action that the scheduler has decided on.
 

@@ -6,15 +6,15 @@ could be read safely; it is there since Pacemaker 2.1.0.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import output_of
+from kvmha.core.immutable import immutable
 from kvmha.stack.pacemaker import format_crm_simulate
 from kvmha.stack.pacemaker.cib.read import amount, number
 
 
-@dataclass(frozen=True)
+@immutable
 class Scores:
     """``scores`` {resource: {node: score}}; instances of clones are ``ID:N``.
 

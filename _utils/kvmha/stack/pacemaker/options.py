@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Literal
 
 from kvmha.core import typed_values, values
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.typed_values import Parameter
 
 UNKNOWN = "UNKNOWN_OPTION"
@@ -51,7 +51,7 @@ def _old(kind: str, default: str | None = None) -> Parameter:
     return Parameter(kind, default=default, deprecated=True)
 
 
-@dataclass(frozen=True)
+@immutable
 class Vocabulary:
     """The names that one kind of attribute set may hold.
 

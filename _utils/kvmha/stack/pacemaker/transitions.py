@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import age, utc
 from kvmha.stack.pacemaker import format_crm_mon, format_crm_simulate
 
@@ -19,7 +19,7 @@ SCHEDULED = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Transition:
     """``state`` is ``stopping``, ``starting``, ``migrating``, or such as ``about to restart``.
 

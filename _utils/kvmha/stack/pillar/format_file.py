@@ -9,11 +9,11 @@ from __future__ import annotations
 import re
 from collections import deque
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import limits, values
 from kvmha.core.errors import Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.saved_text import NotText
 
 KEY = "kvmha"
@@ -32,7 +32,7 @@ _ENDLESS = re.compile(r"\d{4000}")  # Python reads no number that is much longer
 _WORD = re.compile(r"\b(alias|anchor|tag|handle) '[^']*'")
 
 
-@dataclass(frozen=True)
+@immutable
 class Finding:
     """A mistake in a file; lines and columns count from 1. Line 0 is the file as a whole."""
 

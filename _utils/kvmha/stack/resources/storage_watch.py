@@ -5,8 +5,8 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.model import timeouts
 from kvmha.model import volumes as model_volumes
 from kvmha.model.cib import Constraint
@@ -26,7 +26,7 @@ FAMILY = "location-storage-"
 _SAN_NAMES = ("/dev/disk/by-id/", "/dev/mapper/")
 
 
-@dataclass(frozen=True)
+@immutable
 class Watched:
     """A filesystem, volume group or LUN, with the disks that a host must be able to read.
 

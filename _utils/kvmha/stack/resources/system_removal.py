@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from itertools import chain
 from pathlib import Path
@@ -16,6 +16,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
@@ -36,7 +37,7 @@ from kvmha.stack.resources.transition.transition import plain, transition
 OnProgress = Callable[[str], None]
 
 
-@dataclass(frozen=True)
+@immutable
 class Removal:
     """The ``plan`` to take ``vms`` out of the cluster.
 

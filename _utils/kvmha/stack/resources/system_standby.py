@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.runner import Runner
@@ -24,7 +25,7 @@ from kvmha.stack.resources.transition.proposal import Proposal, allowing
 from kvmha.stack.resources.transition.transition import transition
 
 
-@dataclass(frozen=True)
+@immutable
 class Switch:
     """A boolean attribute of ``node``, or a property of the cluster; off means not set."""
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, field
 from typing import Any
 
+from kvmha.core.immutable import immutable
 
-@dataclass(frozen=True)
+
+@immutable
 class Step:
     """The Salt state ``state`` on the nodes, with the ID ``id``. ``function`` plans it, if any.
 
@@ -41,7 +43,7 @@ class Step:
     affects_all: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class NodeSls:
     """The SLS ``kvmha.node.NAME``, which the orchestration applies in its state ``id``.
 
@@ -70,7 +72,7 @@ class NodeSls:
         return all(step.is_once for step in self.steps)
 
 
-@dataclass(frozen=True)
+@immutable
 class MasterStep:
     """The Salt state ``state`` on the master; its plan may come from the nodes' ``function``.
 
@@ -92,7 +94,7 @@ class MasterStep:
     is_foreseen: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Stage:
     """Rows that run in order, announced by ``name`` and ``text``. The outer stages have none."""
 

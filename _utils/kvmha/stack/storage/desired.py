@@ -6,11 +6,12 @@ plans next knows that what is there is the rest of that run, and what it was all
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from kvmha.core import consent, values
 from kvmha.core.consent import NO_NOTE, Loss, Note, Signature, Stamp
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.storage import Filesystem
@@ -19,7 +20,7 @@ RESERVED = values.MIB
 BLOCK = 4096
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedDisk:
     """What was observed of a disk.
 
@@ -37,7 +38,7 @@ class ObservedDisk:
     stamp: Stamp = field(default=consent.unstamped, repr=False, compare=False)
 
 
-@dataclass(frozen=True)
+@immutable
 class DesiredFilesystem:
     """A filesystem as it should be made; ``label`` is what wipefs will call it.
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
 
 from kvmha.core.errors import output_of
+from kvmha.core.immutable import immutable
 
 _UNREACHABLE = re.compile(r"^(stalled|lost|damaged) (\S+) (\d+)$", re.MULTILINE)
 _MAP = re.compile(r"^(.+): \d+ \d+ multipath (.*)$", re.MULTILINE)
@@ -14,7 +14,7 @@ _PATH = re.compile(r"\d+:\d+ ([AF]) \d+")
 FILLING, _FULL = 0.9, 0.99  # used share of a filesystem
 
 
-@dataclass(frozen=True)
+@immutable
 class Unreachable:
     """Storage without I/O for ``seconds``: ``stalled`` while the host waits, then ``lost``.
 
@@ -25,7 +25,7 @@ class Unreachable:
     seconds: int
 
 
-@dataclass(frozen=True)
+@immutable
 class Paths:
     """The numbers of ``active`` and ``failed`` paths of the multipath map ``name``.
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
+
+from kvmha.core.immutable import immutable
 
 VERSION = 1
 BACKUP, PROOF = "backup", "proof"
@@ -11,7 +13,7 @@ BACKUP, PROOF = "backup", "proof"
 HISTORY, SCRATCH = ".backups.json", ".backup"
 
 
-@dataclass(frozen=True)
+@immutable
 class SavedDisk:
     """The disk ``target`` (``vda``) is the file TARGET.qcow2, with ``size`` bytes for the guest.
 
@@ -28,7 +30,7 @@ class SavedDisk:
     is_encrypted: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Manifest:
     """``manifest.json`` of a backup, whose ``name`` is its UTC time: ``20261227T020000Z``.
 
@@ -61,7 +63,7 @@ class Manifest:
         )
 
 
-@dataclass(frozen=True)
+@immutable
 class Identity:
     """Tells a VM from its namesakes: an earlier VM, or one in another cluster of the same name.
 
@@ -79,7 +81,7 @@ class Identity:
         return "" < manifest.name <= self.last_without
 
 
-@dataclass(frozen=True)
+@immutable
 class Attempt:
     """A backup or a proof of ``backup`` at ``time``, in epoch seconds; 0 if there was none."""
 
@@ -89,7 +91,7 @@ class Attempt:
     freeze_error: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Attempts:
     """The ``last`` attempt, and the last one that has succeeded.
 
@@ -111,7 +113,7 @@ class Attempts:
         return replace(self, last=attempt, failures=self.failures + 1, failing_since=since)
 
 
-@dataclass(frozen=True)
+@immutable
 class History:
     """The backups and proofs of a VM. It lies in the VM's folder, so no status waits for a NAS.
 

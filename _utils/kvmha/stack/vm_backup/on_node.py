@@ -5,13 +5,13 @@ from __future__ import annotations
 import fnmatch
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.names import is_selector, vm_resource
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import is_file_name, rounded_size
@@ -33,7 +33,7 @@ from kvmha.stack.vms.tasks.tasks import STALL_SECONDS
 R = TypeVar("R")
 
 
-@dataclass(frozen=True)
+@immutable
 class Outcome:
     """What was done for one VM, as the ``text`` of its change and ``notes``; or the ``error``."""
 
@@ -42,7 +42,7 @@ class Outcome:
     error: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Entry:
     """A backup as it is listed: ``size`` in bytes. With an ``error`` it cannot be restored.
 
@@ -60,7 +60,7 @@ class Entry:
     is_decrypted: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Listing:
     """The ``backups`` in ``folder``; ``others`` are the other clusters that have some."""
 

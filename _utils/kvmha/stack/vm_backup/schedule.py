@@ -8,9 +8,10 @@ and proofs begin on another night for each VM.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, fields
+from dataclasses import fields
 from datetime import datetime, timedelta
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vm_backups import VmBackup
 from kvmha.model.vms import Vm
@@ -27,7 +28,7 @@ _LAST_TIME = 2.0**33  # a manifest may have any number
 _UNKNOWN_SIZE = 64 << 30  # of a disk that has none in the pillar
 
 
-@dataclass(frozen=True)
+@immutable
 class Policy:
     """The settings of one VM. Intervals are milliseconds, ``rate`` is bytes/s, and 0 is none."""
 
@@ -42,7 +43,7 @@ class Policy:
     keep_monthly: int
 
 
-@dataclass(frozen=True)
+@immutable
 class Run:
     """A due backup or proof. The lowest ``rank`` in the cluster begins, but ``not_before``."""
 
@@ -169,7 +170,7 @@ def kept(rules: Policy, manifests: Sequence[Manifest]) -> set[str]:
     }
 
 
-@dataclass(frozen=True)
+@immutable
 class _Cycle:
     """Intervals of ``length`` that begin ``offset`` late. A run ``spares`` a time after it."""
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import time
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.vm_backup.format_records import BACKUP, PROOF
 from kvmha.stack.vms.lock import holder, vm_lock
@@ -21,7 +21,7 @@ _TICKET = ".waiting@"
 _TICKET_SECONDS = 420  # after which its writer counts as dead
 
 
-@dataclass(frozen=True)
+@immutable
 class Slots:
     """The ``count`` slots of each kind in ``folder``, as one ``waiter`` uses them."""
 

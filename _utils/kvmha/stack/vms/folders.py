@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 import stat
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.stack.host import room
@@ -24,7 +24,7 @@ _LARGE = 16 * values.MIB
 _WITH_PATHS = re.compile(r"monitor|disks\.json|\.[^/]+\.json|\.snapshots/[^/]+/domain\.xml")
 
 
-@dataclass(frozen=True)
+@immutable
 class Relocation:
     """``.relocation.json``, in both folders: ``files`` may be both in ``old`` and in ``new``."""
 

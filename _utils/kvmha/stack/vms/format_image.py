@@ -10,8 +10,8 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR
 
 Read = Callable[[int, int], bytes]  # takes an offset and a count
@@ -38,7 +38,7 @@ _FOREIGN = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Image:
     """A disk image: its format and the size, in bytes, that a guest sees.
 
@@ -50,7 +50,7 @@ class Image:
     refers: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Header:
     """The claims of a qcow2 header. ``backing`` is a file's name, or empty."""
 

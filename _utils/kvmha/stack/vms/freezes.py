@@ -11,11 +11,11 @@ import shlex
 import tempfile
 import uuid
 from collections.abc import Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, printable
 from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.model.vms import Vm
@@ -30,7 +30,7 @@ _ALONE = ("setsid", "--fork", "--wait", "sh", "-c", 'trap "" HUP INT PIPE TERM; 
 _LONGEST_REASON = 300
 
 
-@dataclass(frozen=True)
+@immutable
 class Freeze:
     """The outcome. ``error`` is empty unless a freeze was tried and has failed."""
 
@@ -46,7 +46,7 @@ def why_not(vm: Vm, root: Element) -> str:
     return "" if root.xpath(_AGENT) else "no guest agent is connected"
 
 
-@dataclass(frozen=True)
+@immutable
 class Freezer:
     """The guest of the domain ``name`` on this host."""
 

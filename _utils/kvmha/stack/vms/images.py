@@ -10,13 +10,13 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, BinaryIO
 
 from kvmha.core import files, values
 from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, UnsafePath
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.stack.host import room
@@ -31,7 +31,7 @@ _PERCENT = re.compile(r"\((\d+)(?:\.\d+)?/100%\)")
 OnProgress = Callable[[int], None]  # takes percents
 
 
-@dataclass(frozen=True)
+@immutable
 class Readable:
     """A checked image: qemu-img's ``options`` for it, and the open files that it consists of."""
 
@@ -241,7 +241,7 @@ def _fill(
         guard.run(runner, "resize", "-q", "-f", format, partial, str(size))
 
 
-@dataclass(frozen=True)
+@immutable
 class _Source:
     """An image that is open: whatever gets its name meanwhile, this one is read."""
 

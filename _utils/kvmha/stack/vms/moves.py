@@ -10,13 +10,13 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
 from kvmha.core import files, records, values
 from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec, xml_path
@@ -35,7 +35,7 @@ from kvmha.stack.vms.snapshots import layers
 from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
 
 
-@dataclass(frozen=True)
+@immutable
 class Move:
     """``.moving.json``: the disk ``target`` (``vda``) moves from the file ``old`` to ``new``."""
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 
@@ -16,7 +16,7 @@ RECORD = ".rename.json"
 HOW_TO = "docs/how-to/rename-vm.md"
 
 
-@dataclass(frozen=True)
+@immutable
 class Rename:
     """``.rename.json``: the VM ``old`` becomes ``new``, and then ``starts`` unless it was stopped.
 

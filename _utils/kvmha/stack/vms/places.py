@@ -6,12 +6,13 @@ The domain XML tells the format. A header never does, because a guest can write 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from posixpath import basename
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import derived, once_per_look
 from kvmha.core.xml_text import select
 from kvmha.model.cluster import ClusterSpec, xml_path
@@ -32,7 +33,7 @@ MOVING = ".moving.json"
 _GUIDE = "see docs/how-to/vm-disks.md#convert-a-disk"
 
 
-@dataclass(frozen=True)
+@immutable
 class Copy:
     """The pillar's ``disk`` is ``stored`` in the XML, and has to become ``new`` in ``format``."""
 

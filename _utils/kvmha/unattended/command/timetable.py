@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from kvmha.core.immutable import immutable
 
 SHORTEST, LONGEST = 60, 24 * 3600  # seconds
 _RESERVE = 120  # the most seconds for storage, cluster services and operating system
 
 
-@dataclass(frozen=True)
+@immutable
 class Timetable:
     """The latest moment for each step.
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import argparse
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
 
 from kvmha import __version__
+from kvmha.core.immutable import immutable
 from kvmha.core.values import milliseconds
 from kvmha.unattended.command.timetable import LONGEST, SHORTEST
 
 
-@dataclass(frozen=True)
+@immutable
 class HostVerb:
     """A verb's line in the help, and the function that declares its arguments."""
 

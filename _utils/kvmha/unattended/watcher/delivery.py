@@ -13,6 +13,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from kvmha.core import printable
+from kvmha.core.immutable import immutable
 from kvmha.core.secrets import without_values
 from kvmha.model.notifications import WEBHOOK, Mail
 from kvmha.stack.notifications import format_message, outbox
@@ -27,7 +28,7 @@ _EXPIRY = 7 * 86_400  # seconds
 _FIRST, _OUTAGE, _REFUSAL = 30.0, 120.0, 3600.0
 
 
-@dataclass(frozen=True)
+@immutable
 class _Failure:
     """A refusal ``is_permanent``. Unless it ``affects_all``, the next message may be accepted."""
 

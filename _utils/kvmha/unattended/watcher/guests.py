@@ -5,11 +5,11 @@ from __future__ import annotations
 import logging
 from collections.abc import Collection
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.printable import some
 from kvmha.core.runner import Runner
 from kvmha.stack.agents.state import RUN
@@ -24,7 +24,7 @@ log = logging.getLogger(__name__)
 _OWNERS, _CLOSED_LOGS = f"{RUN}/host/lease-owners", f"{RUN}/serial-log-closed"
 
 
-@dataclass(frozen=True)
+@immutable
 class Owner:
     """A QEMU that may be older than virtlockd. ``identity`` is its name there, in hexadecimal."""
 

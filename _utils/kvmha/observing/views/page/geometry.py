@@ -8,7 +8,8 @@ crosses a card. The width is a phone's, so that text keeps its size there.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 WIDTH = 360
 CARD = 130
@@ -19,7 +20,7 @@ _ABOVE = 60.0
 Point = tuple[float, float]
 
 
-@dataclass(frozen=True)
+@immutable
 class Box:
     """A card: its left upper corner, its height, and where lines come to it."""
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import age, rounded_size, timestamp, utc
 from kvmha.model.cluster import ClusterSpec
@@ -25,7 +25,7 @@ _RECORDED = 180  # seconds within which a watcher records an event
 _ALIKE = 3  # problems with one code that are shown unfolded
 
 
-@dataclass(frozen=True)
+@immutable
 class Cell:
     """A text that is BAD, ODD or neither, with a bar for a used ``share``."""
 
@@ -37,7 +37,7 @@ class Cell:
 Row = tuple[Cell, ...]
 
 
-@dataclass(frozen=True)
+@immutable
 class Overview:
     """``figures`` are those of the nodes that have responded."""
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 
 import drawsvg as draw
 
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import Aspect, Hypervisor, Membership, Network, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
@@ -32,7 +33,7 @@ _ROW = 14.5
 _WORDY = 4  # nodes up to which links that are down say which they are
 
 
-@dataclass(frozen=True)
+@immutable
 class Scene:
     """What is drawn: a look, and what is known of it besides. ``letters`` order the partitions."""
 

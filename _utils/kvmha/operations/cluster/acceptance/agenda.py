@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import partial
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs.job import Job
 from kvmha.model.cluster import ClusterSpec
@@ -25,7 +26,7 @@ _RESTART = Disruption.RESOURCE_RESTART
 _DRILLS = {"lose_link": "Loss of a link", "lose_san": "Loss of the SAN"}
 
 
-@dataclass(frozen=True)
+@immutable
 class Check:
     """One check, with its preview in ``plan``. It is not run if there is a reason to ``skip`` it.
 

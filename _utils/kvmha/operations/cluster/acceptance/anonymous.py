@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.views.support import anonymized, names_of
 from kvmha.operations.cluster.acceptance.record import Audit, Record, Result
@@ -20,7 +21,7 @@ _STANDS_IN = re.compile(r"(?:CLUSTER|DISK|SERVER|MAIL|VM|ADDRESS|NODE)\d*|URL|MA
 _OURS = re.compile(rf"{NAME}|salt-run|stonith_admin|(?:kvmha|fencing)\.(?:status|plan|deploy)")
 
 
-@dataclass(frozen=True)
+@immutable
 class Disguise:
     """``names`` are replaced everywhere. The ``words`` of the site are left out of errors."""
 

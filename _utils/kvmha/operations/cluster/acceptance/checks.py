@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import lock
@@ -39,7 +40,7 @@ class Interrupted(Exception):
     """A drill has healed the cluster after a signal. That is no verdict."""
 
 
-@dataclass(frozen=True)
+@immutable
 class Found:
     """What a check has measured. A drill that has an ``error`` still has ``downtimes``."""
 

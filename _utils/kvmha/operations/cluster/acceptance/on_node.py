@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption
 from kvmha.operations.cluster.acceptance import denials, folder
@@ -26,7 +27,7 @@ RESOURCE = vm_resource(NAME)
 _RENAME = "the test needs this name: rename or remove what has it"
 
 
-@dataclass(frozen=True)
+@immutable
 class Traces:
     """All that has the VM's name on one node.
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from kvmha.core.immutable import immutable
 
 FILE = "acceptance.json"
 PASSED, FAILED, SKIPPED, NOT_RUN = "passed", "failed", "skipped", "not run"
 UNFINISHED = "unfinished"
 
 
-@dataclass(frozen=True)
+@immutable
 class Result:
     """The verdict of one check, which ended at ``time``.
 
@@ -28,7 +30,7 @@ class Result:
     downtimes: Mapping[str, float] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Denial:
     """An access that SELinux denied ``count`` times. It has types, but no path."""
 
@@ -39,7 +41,7 @@ class Denial:
     count: int = 1
 
 
-@dataclass(frozen=True)
+@immutable
 class Audit:
     """The ``denials`` on one host; ``state`` is the mode of SELinux, or why they are unknown."""
 
@@ -48,7 +50,7 @@ class Audit:
     is_clean: bool = False  # the log was read, and has none
 
 
-@dataclass(frozen=True)
+@immutable
 class Record:
     """One test, with all the runs that continued it. ``pillar`` is the digest that it tested.
 

@@ -5,18 +5,18 @@ from __future__ import annotations
 import copy
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 import yaml
 
 from kvmha.core.errors import Problem, Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import AS_FOUND
 
 _SAME = {"corosync": "corosync.conf", "sbd": "SBD settings", "key": "authkey"}
 
 
-@dataclass(frozen=True)
+@immutable
 class Found:
     """A node's ``name`` and the parts of a pillar; of its ``key`` only a fingerprint.
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, texts
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import utc
 from kvmha.jobs.job import Job
@@ -33,7 +34,7 @@ _TIMES = "outages.json"
 _USUAL = {"resources": 60, "services": 150}
 
 
-@dataclass(frozen=True)
+@immutable
 class _Stop:
     """The record of a stop in progress. ``written`` is the pillar that all nodes have by now."""
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, xml_text
+from kvmha.core.immutable import immutable
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec, xml_path
@@ -31,7 +31,7 @@ _FILES = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class NodeConfig:
     """The node ``name`` of ``spec``; ``secrets`` are the names and values of its passwords."""
 
@@ -65,7 +65,7 @@ class NodeConfig:
         return configuration
 
 
-@dataclass(frozen=True)
+@immutable
 class Collected:
     """A node's ``objects``, the ``errors`` of unreadable ones, and whether its CIB is ``live``."""
 

@@ -6,12 +6,12 @@ import calendar
 import re
 import time
 from contextlib import suppress
-from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
 from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.values import utc
 from kvmha.jobs.seal import Keys
 from kvmha.operations.cluster.config_backup.objects import Objects
@@ -24,7 +24,7 @@ _LIST = "salt-run kvmha.backups lists them"
 _OTHER = f"use an earlier backup: {_LIST}"
 
 
-@dataclass(frozen=True)
+@immutable
 class _Backup:
     """The file of a backup: why it was taken, and its objects; see ``Keys.seal``."""
 
@@ -32,7 +32,7 @@ class _Backup:
     sealed: str
 
 
-@dataclass(frozen=True)
+@immutable
 class Store:
     """The ``folder`` of the backups, their ``keys``, and the ``owner`` of the files."""
 

@@ -8,10 +8,11 @@ import shlex
 import time
 from collections import deque
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, printable
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.values import utc
 from kvmha.model.storage import Filesystem
@@ -28,7 +29,7 @@ _XFS_DIRTY_LOG = 2
 _REPLAY = ("unshare", "--mount", "sh", "-c", 'mount -t xfs "$0" /tmp && umount /tmp')
 
 
-@dataclass(frozen=True)
+@immutable
 class Outcome:
     """A program's exit status and last lines, and whether it has found nothing wrong."""
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import posixpath
 import shlex
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 
 import yaml
 
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
+from kvmha.core.immutable import immutable
 from kvmha.core.values import rounded_size
 from kvmha.model.schema.written import yaml_line
 from kvmha.operations.cluster.first_pillar import inventory
@@ -20,7 +20,7 @@ from kvmha.stack.pillar import load
 _STORE = "vmstore"
 
 
-@dataclass(frozen=True)
+@immutable
 class Draft:
     """The answers so far. The defaults stand in for later ones, so that each can be validated."""
 
@@ -35,7 +35,7 @@ class Draft:
     bridge: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Destination:
     """The file that was ``written``, and its ``relative`` place below the pillar's ``root``."""
 

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import TypeVar
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 
 T = TypeVar("T")
 NONE = "none"
 
 
-@dataclass(frozen=True)
+@immutable
 class Question:
     """A question, and the ``argument`` that answers it.
 
@@ -60,7 +61,7 @@ class Question:
         return [value for value in values if value != NONE]
 
 
-@dataclass(frozen=True)
+@immutable
 class Dialogue:
     """The command's ``arguments``, and the terminal: ``prompt`` is None if there is none."""
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 import ipaddress
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.values import rounded_size
 
 BY_ID = "/dev/disk/by-id"
@@ -24,7 +24,7 @@ _WHOLE_DISK = re.compile(r"(?!.*-part\d+$)[\w.:+=@-]{1,255}", re.ASCII)
 _WWID = re.compile(r"[23][0-9a-f]{16,32}")
 
 
-@dataclass(frozen=True)
+@immutable
 class Disk:
     """A disk of one host: ``names`` are below ``BY_ID``, ``content`` is empty for a blank one."""
 
@@ -36,7 +36,7 @@ class Disk:
     content: str
 
 
-@dataclass(frozen=True)
+@immutable
 class Address:
     """An address with its prefix length; ``is_dynamic`` if it expires, as with DHCP."""
 
@@ -45,7 +45,7 @@ class Address:
     is_dynamic: bool
 
 
-@dataclass(frozen=True)
+@immutable
 class Host:
     """The report of one host; ``watchdogs`` maps each hardware watchdog to its kernel module."""
 
@@ -67,7 +67,7 @@ class Host:
 Hosts = Mapping[str, Host]  # by minion id
 
 
-@dataclass(frozen=True)
+@immutable
 class SharedDisk:
     """A disk that all hosts have.
 

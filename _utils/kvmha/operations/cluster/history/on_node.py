@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import time
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.history.entry import Entry
 from kvmha.stack.history.query import Query
 from kvmha.stack.node_calls import Minion, looks
 from kvmha.stack.notifications import node_history
 
 
-@dataclass(frozen=True)
+@immutable
 class Copy:
     """The ``entries`` of a node, whose clock shows ``now``."""
 

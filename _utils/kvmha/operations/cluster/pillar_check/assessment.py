@@ -7,9 +7,9 @@ many VMs it concerns.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 
 from kvmha.core import printable
+from kvmha.core.immutable import immutable
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST, SBD
@@ -29,7 +29,7 @@ _SINGLE, _UNKNOWN = "Single points of failure", "Not known from the pillar"
 _NAMES_IN_A_SHORT_LINE = 4
 
 
-@dataclass(frozen=True)
+@immutable
 class _Finding:
     """A line in a ``section``. The ``names`` take the place of ``{}`` in the ``text``."""
 
@@ -41,7 +41,7 @@ class _Finding:
 _Findings = Iterator[_Finding]
 
 
-@dataclass(frozen=True)
+@immutable
 class Assessment:
     """The findings as lines. ``cannot_migrate`` has the reason for each such VM."""
 

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from kvmha.core import files
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.job import Job, refuse
@@ -36,7 +37,7 @@ CHANGING = "stop.json"  # the record of a deployment's stop, on the master
 ABSENT = "stopped-without.json"
 
 
-@dataclass(frozen=True)
+@immutable
 class Absent:
     """The ``hosts`` that were dead at the cluster's stop, which a stopped cluster cannot tell."""
 

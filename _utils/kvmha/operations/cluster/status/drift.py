@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
@@ -22,7 +22,7 @@ _LATEST = 1e11  # epoch seconds: a node may send a number that is no date
 _ISO = "%Y-%m-%dT%H:%M:%SZ"
 
 
-@dataclass(frozen=True)
+@immutable
 class _Deployed:
     """The digest of the ``pillar`` of the last deployment, and its ``time``."""
 

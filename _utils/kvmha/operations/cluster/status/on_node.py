@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.observing.facts.aspects import Aspect, known
 from kvmha.observing.facts.snapshot import ObservedNode
@@ -19,7 +19,7 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources.transition import simulation
 
 
-@dataclass(frozen=True)
+@immutable
 class Report:
     """The facts of a ``node``, and its ``offer`` to start the VMs that run."""
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.table import Table
 from rich.text import Text
 
+from kvmha.core.immutable import immutable
 from kvmha.observing.facts.aspects import Membership, Network, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 
@@ -17,7 +18,7 @@ _LEAST_LOG = 6
 _HEIGHT = 24  # where the terminal does not tell its own
 
 
-@dataclass(frozen=True)
+@immutable
 class Line:
     """A line of the log: ``clock`` is the time of day, as text; what is ``bad`` is red."""
 
@@ -27,7 +28,7 @@ class Line:
     bad: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Frame:
     """One screen. It is laid out anew for the size that the terminal has while it is drawn.
 

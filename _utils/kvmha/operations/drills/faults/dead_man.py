@@ -10,12 +10,13 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 from kvmha.operations.drills.faults import healing
@@ -28,7 +29,7 @@ _TIMERS = f"{UNIT}-heal-*"
 _MARGIN = 5.0  # seconds
 
 
-@dataclass(frozen=True)
+@immutable
 class Made:
     """A fault that was made: ``facts`` are its kind's, ``pieces`` what heals it."""
 
@@ -38,7 +39,7 @@ class Made:
     pieces: tuple[Piece, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class State:
     """A drill on this node. ``until`` is the uptime in seconds at which ``timer`` fires."""
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.drills.faults.healing import FOLDER, Piece
@@ -14,7 +15,7 @@ from kvmha.operations.drills.faults.healing import FOLDER, Piece
 Facts = Mapping[str, Any]
 
 
-@dataclass(frozen=True)
+@immutable
 class Here:
     """Where a fault is made: the node of ``spec``, and the facts of the faults before it.
 
@@ -29,7 +30,7 @@ class Here:
     left: float = 0.0
 
 
-@dataclass(frozen=True)
+@immutable
 class Prepared:
     """A fault that was looked at, and not made yet.
 
@@ -41,7 +42,7 @@ class Prepared:
     pieces: tuple[Piece, ...] = field(default=())
 
 
-@dataclass(frozen=True)
+@immutable
 class Kind:
     """How one kind of fault is looked at, made and found; ``prepare`` changes nothing.
 

@@ -10,14 +10,15 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 TABLE = "kvmha_drill"
 CHAIN = "KVMHA-DRILL"
 _HOOKS = ("INPUT", "OUTPUT")
 
 
-@dataclass(frozen=True)
+@immutable
 class Peer:
     """Whose packets are dropped: an address, or one TCP port of it (0: everything)."""
 

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 FOLDER = "/run/kvmha/drill"
 UNIT = "kvmha-drill"  # what all of our transient units begin with
 
 
-@dataclass(frozen=True)
+@immutable
 class Piece:
     """What heals one fault: its name for people, and shell commands that fail when it cannot."""
 

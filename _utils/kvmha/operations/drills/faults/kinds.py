@@ -8,10 +8,10 @@ off does not come back by itself, where it has no clock that wakes it.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.values import milliseconds, nearest, size_bytes
 from kvmha.model import devices
 from kvmha.model.cluster import ClusterSpec
@@ -38,7 +38,7 @@ RESTARTABLE = (
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Fault:
     """One fault: what it is, what heals it, and its arguments with their kinds."""
 
@@ -226,7 +226,7 @@ def _unit(value: Any) -> str:
     return str(value) if "." in str(value) else f"{value}.service"
 
 
-@dataclass(frozen=True)
+@immutable
 class _Kind:
     """A kind of argument: how it is read, and the only values that a cluster takes, if any."""
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import ipaddress
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.observing.facts import timeline
 from kvmha.observing.facts.aspects import Crm, Host
 from kvmha.observing.views.page.wording import counted, standing_of
@@ -15,7 +15,7 @@ from kvmha.stack.corosync.quorum import Outcome, Partition
 _LATE = 5.0  # seconds by which an answer may be late
 
 
-@dataclass(frozen=True)
+@immutable
 class Line:
     """A moment of a drill, as the table of events shows it; ``kind`` is its class there."""
 

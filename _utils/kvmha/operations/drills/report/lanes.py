@@ -7,11 +7,11 @@ of paper alike, and its text keeps its size on both.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 import drawsvg as draw
 
+from kvmha.core.immutable import immutable
 from kvmha.observing.facts import timeline
 from kvmha.observing.views.page import palette
 from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, shortened, text
@@ -27,7 +27,7 @@ _FEW = 3  # cuts that are named
 _TICKS = (1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 86400)
 
 
-@dataclass(frozen=True)
+@immutable
 class Span:
     """What was so from ``begin`` to ``end``."""
 

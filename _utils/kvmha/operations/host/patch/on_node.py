@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.host import host, packages, services, zypper
@@ -19,7 +19,7 @@ REBOOT = "host:reboot"
 _FLAGS = ("run/reboot-needed", "run/reboot-required")  # of libzypp, and of Debian's packages
 
 
-@dataclass(frozen=True)
+@immutable
 class Updated:
     """The number of updated ``packages``."""
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import platform
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -47,7 +47,7 @@ _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 # --- on the node that leaves -------------------------------------------------------------------
 
 
-@dataclass(frozen=True)
+@immutable
 class Departure:
     """The ``plan`` of a host that leaves, and its facts, which no snapshot has any more.
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from copy import deepcopy
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
 
 
-@dataclass(frozen=True)
+@immutable
 class Copy:
     """The disk ``target`` goes from ``old``, a file or ``/dev/GROUP/VOLUME``, to the file ``new``.
 

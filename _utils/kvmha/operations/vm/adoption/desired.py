@@ -6,11 +6,12 @@ Each step is known by its result, so that an interrupted run is continued. See A
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any
 
 from kvmha.core import values
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec, xml_path
@@ -30,7 +31,7 @@ _SETTLED = ("/dev/disk/by-id/scsi-", "/dev/disk/by-id/wwn-", "/dev/disk/by-id/")
 OFF = ("shut off", "crashed", "no state")
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """The domain as one node sees it; ``placed`` has its XML on each cluster filesystem.
 
@@ -64,7 +65,7 @@ class Observed:
         return bool(self.state) and self.state not in OFF
 
 
-@dataclass(frozen=True)
+@immutable
 class Reach:
     """The parts of a domain that a node has; it ``lacks`` these packages for UEFI or a TPM."""
 
@@ -72,7 +73,7 @@ class Reach:
     lacks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
+@immutable
 class Case:
     """One adoption: where the VM is, what is left to do, and its item for the pillar."""
 

@@ -11,12 +11,13 @@ import json
 import time
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.operations.vm.adoption.copies import Copy, in_use, switched
 from kvmha.operations.vm.adoption.obstacles import differences
@@ -34,7 +35,7 @@ FORMER_XML = "before-kvmha.xml"  # in the VM's folder
 _START_SECONDS = 600
 
 
-@dataclass(frozen=True)
+@immutable
 class Begun:
     """``.adopting.json``. From the time that it ``switches``, the guest may have written a copy.
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import cached_property
 from typing import Any
 
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema.written import yaml_line
@@ -26,7 +27,7 @@ from kvmha.stack.vms.domain.needs import Needs, needs
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, list_parts, with_vm
 
 
-@dataclass(frozen=True)
+@immutable
 class Candidate:
     """The VM ``name`` of ``host``, as each node has ``observed`` it."""
 
@@ -61,7 +62,7 @@ class Candidate:
         return replace(whole, things=things)
 
 
-@dataclass(frozen=True)
+@immutable
 class Refusal:
     """The ``obstacles``. Some are solved in the pillar, with the VM's ``entry`` if it has one."""
 

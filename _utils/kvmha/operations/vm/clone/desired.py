@@ -5,11 +5,12 @@ from __future__ import annotations
 import copy
 import hashlib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, Refused, texts
+from kvmha.core.immutable import immutable
 from kvmha.core.secrets import REFERENCE
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -34,7 +35,7 @@ _ADDRESSED_CHECKS = ("tcp", "http")
 _SERIALS = "devices/disk/serial | devices/disk/wwn"
 
 
-@dataclass(frozen=True)
+@immutable
 class Clone:
     """A new ``vm`` with the domain ``root``; ``cluster`` is the pillar with its ``entry``."""
 

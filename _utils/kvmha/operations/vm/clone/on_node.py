@@ -6,13 +6,13 @@ import os
 import time
 from collections.abc import Mapping
 from contextlib import ExitStack
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.model.rule_helpers import known
 from kvmha.operations.vm.clone import source as clone_source
@@ -40,7 +40,7 @@ _OTHER_NAME = "choose another name with to=NAME"
 _MAKE_ROOM = "free some space, or choose another filesystem with filesystem=NAME"
 
 
-@dataclass(frozen=True)
+@immutable
 class Request:
     """Copy ``vm``, or its ``snapshot``, as the VM ``to`` on ``filesystem``."""
 
@@ -55,7 +55,7 @@ class Request:
         return f"snapshot {self.snapshot} of {self.vm}" if self.snapshot else self.vm
 
 
-@dataclass(frozen=True)
+@immutable
 class Record:
     """``.clone.json``: the VM with this ``entry`` was copied from ``vm`` at ``time``."""
 
@@ -65,7 +65,7 @@ class Record:
     entry: Mapping[str, Any]
 
 
-@dataclass(frozen=True)
+@immutable
 class Outcome:
     """The ``plan`` of a clone, and its ``entry`` for the pillar."""
 

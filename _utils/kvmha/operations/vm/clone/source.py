@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.vms import Vm
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vm_backup.format_records import SavedDisk
@@ -27,7 +27,7 @@ from kvmha.stack.vms.snapshots.machine import Machine
 from kvmha.stack.vms.tasks.record import CLONE
 
 
-@dataclass(frozen=True)
+@immutable
 class Original:
     """The domain ``root``, and the ``files`` of each disk that is copied, top first."""
 

@@ -6,11 +6,11 @@ import base64
 import os
 import tempfile
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.jobs.seal import Keys
 from kvmha.operations.vm.console.format_screenshot import as_png
 from kvmha.stack.node_calls import NodeContext, looks
@@ -20,7 +20,7 @@ from kvmha.stack.vms.libvirt.virsh import Virsh
 _LINES, _BYTES = 10, 4096
 
 
-@dataclass(frozen=True)
+@immutable
 class Consoles:
     """The serial console ``is_interactive`` or not; ``output`` is the end of its ``log``.
 

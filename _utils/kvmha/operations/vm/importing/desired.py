@@ -8,10 +8,10 @@ import shlex
 import unicodedata
 import uuid
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import values
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.vm.importing.machine import LINUX, WINDOWS, Machine, SourceDisk
@@ -21,7 +21,7 @@ NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}")
 Networks = str | Mapping[str, Any]
 
 
-@dataclass(frozen=True)
+@immutable
 class Request:
     """What to import, and where to. ``uses_v2v``: virt-v2v installs drivers in the guest."""
 
@@ -31,7 +31,7 @@ class Request:
     uses_v2v: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Drivers:
     """The disk bus and network card that the guest can use, and if virt-v2v has found UEFI."""
 
@@ -41,7 +41,7 @@ class Drivers:
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Survey:
     """What a node says of an import. ``stamp`` identifies the files that it has read.
 
@@ -61,7 +61,7 @@ class Survey:
     twin: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Abilities:
     """What a node has for an import; ``filesystems`` are those that it has mounted."""
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 import struct
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.saved_text import decode
 from kvmha.core.values import SECTOR, rounded_up
 from kvmha.operations.vm.importing.format_text import settings
@@ -25,7 +25,7 @@ _ACCESS = re.compile(r"\s*(RW|RDONLY|NOACCESS)\s", re.IGNORECASE)
 _EXTENT = re.compile(r'\s*\w+\s+([0-9]{1,15})\s+(\w+)(?:\s+"(.*)"(?:\s+([0-9]{1,15}))?)?\s*')
 
 
-@dataclass(frozen=True)
+@immutable
 class Header:
     """A sparse file: the size of its content, and the place of its own descriptor, in bytes."""
 
@@ -34,7 +34,7 @@ class Header:
     descriptor_length: int
 
 
-@dataclass(frozen=True)
+@immutable
 class Extent:
     """A part of a disk: ``size`` bytes, which a flat ``file`` has from ``offset`` on."""
 
@@ -44,7 +44,7 @@ class Extent:
     offset: int = 0
 
 
-@dataclass(frozen=True)
+@immutable
 class Descriptor:
     """The extents of a disk, and why it cannot be imported."""
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 import uuid
-from dataclasses import dataclass
 
 from kvmha.core import values
+from kvmha.core.immutable import immutable
 
 BUSES = ("scsi", "sata", "nvme", "ide")  # in the order in which their disks are attached
 WINDOWS, LINUX = "windows", "linux"
@@ -16,7 +16,7 @@ _SYSTEMS = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class SourceDisk:
     """A disk of ``size`` bytes at ``place`` (scsi0:1); without a ``file`` it is blank.
 
@@ -29,7 +29,7 @@ class SourceDisk:
     length: int = 0
 
 
-@dataclass(frozen=True)
+@immutable
 class Card:
     """A network card; ``mac`` is empty if the source does not have it."""
 
@@ -38,7 +38,7 @@ class Card:
     is_connected: bool = True
 
 
-@dataclass(frozen=True)
+@immutable
 class Machine:
     """``guest`` is the source's word for the operating system, and ``memory`` is in bytes.
 

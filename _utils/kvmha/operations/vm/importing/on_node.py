@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.model.rule_helpers import known
 from kvmha.model.storage import Filesystem
 from kvmha.operations.vm.importing import desired, v2v
@@ -28,7 +29,7 @@ _RECORD, _VERSION = "import.json", 1
 _COPIES = "copies"  # in the unfinished folder: the disks as the source has them
 
 
-@dataclass(frozen=True)
+@immutable
 class Record:
     """Which files a folder was made from, and in the end what its guest has drivers for.
 

@@ -19,6 +19,7 @@ from urllib.parse import unquote
 
 from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError, UnsafePath
+from kvmha.core.immutable import immutable
 from kvmha.core.values import MIB
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.vms.tasks.child import Advance
@@ -27,7 +28,7 @@ READING = "checking the source"
 COPY_AGAIN = "copy or export the VM again"
 
 
-@dataclass(frozen=True)
+@immutable
 class Member:
     """A file: ``length`` bytes from ``offset`` on in the open file ``descriptor``."""
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
 from kvmha.core.errors import StalePlan
+from kvmha.core.immutable import immutable
 from kvmha.operations.vm.importing import package as importing_package
 from kvmha.operations.vm.importing import source as importing_source
 from kvmha.operations.vm.importing.source import Findings, Source
@@ -33,7 +33,7 @@ def _examine(here: NodeContext, path: str, advance: Advance) -> Findings:
         return importing_source.examine(here.runner, package)
 
 
-@dataclass(frozen=True)
+@immutable
 class Reader:
     """Reads the source ``path`` for ``task``; raises StalePlan unless its files have ``stamp``."""
 

@@ -11,6 +11,7 @@ from pathlib import PurePath
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB, rounded_size, rounded_up
 from kvmha.operations.vm.importing import format_ovf, format_vmdk, format_vmx
@@ -25,7 +26,7 @@ _DISK = re.compile(r"(?i)[^.].*\.vmdk")
 _PART = re.compile(r"(?i)-(flat|ctk|[sf][0-9]{3,})\.vmdk")
 
 
-@dataclass(frozen=True)
+@immutable
 class Image:
     """A disk of ``size`` bytes. ``sparse`` are its files with tables, which ``is_whole`` checks."""
 
@@ -49,7 +50,7 @@ class Source:
         return [pair for pair in self.checksums if pair[0].length > _SMALL]
 
 
-@dataclass(frozen=True)
+@immutable
 class Findings:
     """The VM with all obstacles, and the bytes that the copy of each of its files ``needs``."""
 

@@ -6,10 +6,11 @@ import shlex
 import uuid
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from kvmha.core.immutable import immutable
 from kvmha.core.in_parallel import at_once
 from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm
@@ -24,7 +25,7 @@ _BATCHES = 8  # of questions to guest agents: one that hangs delays only its bat
 _NEEDS = BASIC - {Aspect.MINION} | {Aspect.VM_BACKUPS}
 
 
-@dataclass(frozen=True)
+@immutable
 class Details:
     """``used`` is the bytes that the VM takes on the storage. ``unknown`` explains any gap."""
 
@@ -35,7 +36,7 @@ class Details:
     unknown: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Overview:
     """A ``node``'s facts, and the ``details`` of the VMs that run there or nowhere."""
 

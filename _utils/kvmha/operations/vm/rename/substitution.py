@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import VM_PREFIX, vm_resource
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired import QEMU_LOGS
@@ -16,7 +16,7 @@ _PRIMITIVES = "configuration/resources//primitive[@id=$vm or @id=$up]"
 _CONSTRAINTS = "configuration/constraints/*[.//@*[.=$vm or .=$up]]"
 
 
-@dataclass(frozen=True)
+@immutable
 class Substitution:
     """The VM ``old`` becomes ``new``, and so do its folders on ``mounts``."""
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import nullcontext, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records, values
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.runner import command_line
@@ -48,7 +49,7 @@ from kvmha.stack.vms.vm_disks import note_install
 _FREEING_SECONDS = 120.0
 
 
-@dataclass(frozen=True)
+@immutable
 class Preview:
     """The restore of ``backup``: its ``plan``, and the VM's ``entry`` if it is new."""
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records, values
 from kvmha.core.errors import InvalidInput, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY
 from kvmha.jobs.runner import command_line
 from kvmha.model.cluster import ClusterSpec
@@ -32,7 +33,7 @@ _VERSION = 1
 _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or @device!='disk')]"
 
 
-@dataclass(frozen=True)
+@immutable
 class Request:
     """Restore ``backup`` of ``vm``, which the ``cluster`` of this name made, as the VM ``to``.
 
@@ -56,7 +57,7 @@ class Request:
         return [self.vm, *(f"{key}={value}" for key, value in named.items() if value)]
 
 
-@dataclass(frozen=True)
+@immutable
 class Record:
     """``.restore.json``: the domain ``xml`` that the VM had before, and whether it ``starts``.
 
@@ -77,7 +78,7 @@ class Record:
         return f"{vm} was restored from backup {self.backup} at {values.utc(self.time)}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Destination:
     """The file or device ``path`` takes ``disk``, and then has ``size`` bytes in ``format``."""
 
@@ -93,7 +94,7 @@ class Destination:
         return self.path.with_name(f".{self.path.name}.restored")
 
 
-@dataclass(frozen=True)
+@immutable
 class Restore:
     """The restore of ``backup`` as ``vm``, which gets ``xml``.
 

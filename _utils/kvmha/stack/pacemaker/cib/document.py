@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import recent_per_look
 from kvmha.stack.pacemaker.cib.types import Exact, Types
 
@@ -38,7 +39,7 @@ AVOID_SICK = "location-avoid-sick-hosts"
 UPLINK = "location-uplink-"  # begins the ids of the rules that draw VMs to hosts with their uplinks
 
 
-@dataclass(frozen=True)
+@immutable
 class Former:
     """A value that we set under other circumstances: taken out where it still is ours.
 
@@ -52,7 +53,7 @@ class Former:
     value: str | None = None
 
 
-@dataclass(frozen=True)
+@immutable
 class ByMemory:
     """The ``needs`` in MiB and the ``stickiness`` of VMs, by resource.
 
@@ -64,7 +65,7 @@ class ByMemory:
     is_chosen: bool
 
 
-@dataclass(frozen=True)
+@immutable
 class DesiredCib:
     """What is to be in the CIB.
 

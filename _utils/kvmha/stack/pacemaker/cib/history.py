@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import printable
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.stack.agents.state import ARRIVING, KEEP, UNCHECKED
 
@@ -18,7 +18,7 @@ _STATES = {"start": "starting", "stop": "stopping", "promote": "starting", "demo
 _RECOVERY_SECONDS = 30
 
 
-@dataclass(frozen=True)
+@immutable
 class FailedMigration:
     """``resource`` did not leave ``source`` at the epoch ``time``, and is pinned there."""
 
@@ -43,7 +43,7 @@ class FailedMigration:
         return f"{name} did not migrate from {self.source} to {self.target}: {self.reason}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Activity:
     """``resource`` is in a ``state`` such as ``starting``; only a migration has a ``target``."""
 

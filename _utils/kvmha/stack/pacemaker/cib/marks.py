@@ -8,10 +8,11 @@ the pillar says another value for the same thing.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from kvmha.core import typed_values
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import age, boolean, canonical_name, timestamp, utc
 from kvmha.stack.pacemaker.cib import history
@@ -73,7 +74,7 @@ _CONSTRAINTS |= {"kvmha-stop-": "RESTARTING", CHECK: "CHECKING"}
 _LIMITS = ("lt", "gt", "in_range")  # of a date, other than a schedule that recurs
 
 
-@dataclass(frozen=True)
+@immutable
 class Mark:
     """One thing that an operator did.
 
@@ -104,7 +105,7 @@ class Mark:
         return not self.name or typed_values.same("boolean", value, self.value)
 
 
-@dataclass(frozen=True)
+@immutable
 class Since:
     """When a mark was made, as far as it is known; ``time`` is in seconds since 1970.
 

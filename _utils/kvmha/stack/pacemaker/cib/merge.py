@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import InvalidInput
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Action, Change
 from kvmha.core.secrets import without_values
@@ -38,7 +39,7 @@ from kvmha.stack.pacemaker.cib.spelling import Spelling, name_key, same_attribut
 from kvmha.stack.pacemaker.options import CLUSTERS_OWN
 
 
-@dataclass(frozen=True)
+@immutable
 class MergeResult:
     """A CIB with what is wanted in it, and how it came to that.
 

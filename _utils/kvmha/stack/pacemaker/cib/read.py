@@ -5,16 +5,16 @@ from __future__ import annotations
 import copy
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from itertools import pairwise, product
 from typing import Any
 
 from kvmha.core import typed_values
+from kvmha.core.immutable import immutable
 from kvmha.core.typed_values import INFINITY
 from kvmha.core.values import canonical_name
 
 
-@dataclass(frozen=True)
+@immutable
 class Pair:
     """``rsc`` is placed with regard to ``other`` (colocation), or starts after it (order).
 
@@ -29,7 +29,7 @@ class Pair:
     any_of: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Wish:
     """A location constraint as it counts on a node; ``rule`` tells that a rule says so."""
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from lxml.builder import E
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import rounded_size
 from kvmha.stack.pacemaker.cib import xml
 from kvmha.stack.pacemaker.cib.document import ByMemory
@@ -20,7 +21,7 @@ _MEMORY = "utilization/nvpair[@name='memory']"
 _STRATEGY = "string(crm_config/*/nvpair[@name='placement-strategy']/@value)"
 
 
-@dataclass(frozen=True)
+@immutable
 class Room:
     """The ``capacities`` of nodes and the ``needs`` of resources, if Pacemaker counts them.
 

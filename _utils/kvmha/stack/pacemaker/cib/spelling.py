@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import copy
 import re
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import typed_values
+from kvmha.core.immutable import immutable
 from kvmha.core.values import canonical_name
 from kvmha.stack.pacemaker.cib.document import AVOID_SICK, KEEP, UPLINK
 from kvmha.stack.pacemaker.options import META_ATTRIBUTES, PROPERTIES
@@ -54,7 +54,7 @@ def same_option(tag: str, name: str, value: str, other: str) -> bool:
     return value == other or (known is not None and typed_values.same(known, value, other))
 
 
-@dataclass(frozen=True)
+@immutable
 class Spelling:
     """How a cluster wants things written, by its schema and its release."""
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import canonical, canonical_name
 from kvmha.stack.pacemaker.cib import room
 from kvmha.stack.pacemaker.cib.document import KEPT
@@ -47,7 +47,7 @@ _ESSENTIAL: Mapping[str, tuple[str, ...]] = {
 }  # fmt: skip
 
 
-@dataclass(frozen=True)
+@immutable
 class Extra:
     """An element that the pillar does not describe, or one attribute of an element that it does.
 

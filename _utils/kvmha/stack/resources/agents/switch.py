@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Any
 
 from lxml.builder import E
 
 from kvmha.core import xml_text
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
 from kvmha.stack.pacemaker.cib import merge
@@ -37,7 +37,7 @@ _SWITCHED = "kvmha-switched"  # in the hold of each resource that must be probed
 _NOT_RUNNING, _NOT_INSTALLED = "7", "5"
 
 
-@dataclass(frozen=True)
+@immutable
 class Edited:
     """A CIB with what is desired in it; ``simulated`` is the one that shows what that costs.
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 import dataclasses
 import functools
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import typed_values
+from kvmha.core.immutable import immutable
 from kvmha.core.values import boolean
 from kvmha.model.cib import Cib, Constraint
 from kvmha.model.cib.parts import NvSet
@@ -26,7 +26,7 @@ from kvmha.stack.resources.overlay import merge
 from kvmha.stack.resources.shorthands import shorthand
 
 
-@dataclass(frozen=True)
+@immutable
 class Placed:
     """A resource, the place in the pillar that says it, and the resource that holds it."""
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption
 from kvmha.stack.host import link_faults
@@ -45,7 +46,7 @@ _NODE_TEXT = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Consequence:
     """An action of the cluster; ``anyway`` when it would come without the change, too."""
 

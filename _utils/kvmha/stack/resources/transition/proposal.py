@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from kvmha.core.allowance import Allowance, AllowanceLike
 from kvmha.core.errors import StalePlan
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Change, Disruption, Placement, Plan
 from kvmha.stack.pacemaker.format_crm_simulate import Action
@@ -17,7 +18,7 @@ from kvmha.stack.resources.transition.services import Service
 Places = Mapping[str, tuple[str, ...]]  # the nodes of each resource
 
 
-@dataclass(frozen=True)
+@immutable
 class Proposal:
     """The CIB ``new``, its ``plan`` for people, and what the scheduler has ``expected`` of it.
 

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass
 from typing import Any
 
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.core.values import boolean, milliseconds, whole_seconds
 from kvmha.stack.pacemaker.cib.read import amount
@@ -13,7 +13,7 @@ from kvmha.stack.pacemaker.cib.read import amount
 _MACHINE, _ADDRESSES = "VirtualDomain", ("IPaddr", "IPaddr2", "IPv6addr")
 
 
-@dataclass(frozen=True)
+@immutable
 class Service:
     """A VM or a virtual IP address, by its ``name`` for people.
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import MIB
 from kvmha.model.cluster import ClusterSpec
@@ -16,7 +17,7 @@ PROTOCOL = "lock_dlm"
 _JOURNAL_SMALLEST, _JOURNAL_LARGEST = 8 * MIB, 128 * MIB
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What was observed: the disk, the volume on it, and whether this node has it mounted."""
 

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable
-from dataclasses import dataclass
 from uuid import UUID
+
+from kvmha.core.immutable import immutable
 
 SUPERBLOCK = 64 * 1024
 LENGTH = 4096
@@ -26,7 +27,7 @@ _RINDEX_ENTRY, _DATA_START, _DATA_BLOCKS = 96, 16, 24
 Reader = Callable[[int, int], bytes]
 
 
-@dataclass(frozen=True)
+@immutable
 class Volume:
     """A GFS2 volume: its lock protocol and table (``cluster:name``), and its journals."""
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.core.values import MIB, rounded_size
 from kvmha.stack.storage.growth.format import Geometry
@@ -15,7 +16,7 @@ LEAST = 128 * MIB
 _MANUAL = "docs/how-to/filesystems.md#grow-a-filesystem"
 
 
-@dataclass(frozen=True)
+@immutable
 class Layer:
     """A filesystem, or a physical volume of ``group``, as one host sees it.
 
@@ -51,7 +52,7 @@ class Layer:
         return replace(self, size=geometry.size, possible=room - room % geometry.unit, note=note)
 
 
-@dataclass(frozen=True)
+@immutable
 class Growth:
     """The ``plan``, and for each of its changes the host that makes it, with its layer."""
 

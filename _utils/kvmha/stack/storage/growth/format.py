@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 import re
 import struct
-from dataclasses import dataclass
 
 from kvmha.core.errors import output_of
+from kvmha.core.immutable import immutable
 
 PVS = (
     *("pvs", "--reportformat", "json", "--units", "b", "--nosuffix", "--nolocking"),
@@ -18,7 +18,7 @@ _CLUSTERS, _CLUSTER_BITS = 0x14, 0xFC  # ocfs2_fs.h: i_clusters, s_clustersize_b
 _BLOCKS_32_BIT = 2**32 - 1
 
 
-@dataclass(frozen=True)
+@immutable
 class Geometry:
     """``size`` grows in whole ``unit``s, and only to ``limit`` if there is one.
 

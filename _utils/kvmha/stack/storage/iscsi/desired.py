@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import HIDDEN, fingerprint
 from kvmha.model.cluster import ClusterSpec
@@ -38,7 +39,7 @@ class Path:
         return f"iscsi:{self.iqn}@{self.where}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What there is on a node.
 

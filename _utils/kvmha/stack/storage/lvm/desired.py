@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from kvmha.core import consent, values
 from kvmha.core.consent import Signature, Stamp
 from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
@@ -19,7 +20,7 @@ from kvmha.stack.storage.lvm.format_report import NEW, Group, Volume
 LOCKS = {LVMLOCKD: "dlm", CLVMD: "clvmd"}
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedDisk:
     """What was observed of a disk; ``known`` is the name that LVM has for it, if it is a PV.
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan, differences
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
@@ -27,7 +28,7 @@ _LOCKING: Mapping[str, Mapping[str, str | None]] = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedHost:
     """What decides the effect of a filter on a host.
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.settings_file import split_lines
 
 _TOKEN = re.compile(
@@ -25,7 +25,7 @@ _MARKS = frozenset("{}=[]")
 _INDENT = " " * 4
 
 
-@dataclass(frozen=True)
+@immutable
 class Setting:
     """One ``key = value``: its path, its value as written, and where in the text they stand."""
 
@@ -36,7 +36,7 @@ class Setting:
     end: int
 
 
-@dataclass(frozen=True)
+@immutable
 class _Token:
     text: str
     start: int

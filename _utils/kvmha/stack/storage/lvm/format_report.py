@@ -5,10 +5,10 @@ from __future__ import annotations
 import hashlib
 import json
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, output_of
+from kvmha.core.immutable import immutable
 
 NEW = "kvmha_new"  # the tag of a volume that still shows what its extents carried before
 # One query for all; without locks, so that it answers where the locking daemon does not run.
@@ -22,7 +22,7 @@ COMMAND = (
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Volume:
     """A logical volume: bytes, whether it is active here, and open by anybody here.
 
@@ -41,7 +41,7 @@ class Volume:
         return hashlib.sha256(f"{self.uuid} {self.size}".encode()).hexdigest()[:12]
 
 
-@dataclass(frozen=True)
+@immutable
 class Group:
     """A volume group; ``lock`` is ``dlm``, ``clvmd``, another lock manager's name or empty.
 
@@ -63,7 +63,7 @@ class Group:
         return next((lv for lv in self.volumes if lv.name == name), None)
 
 
-@dataclass(frozen=True)
+@immutable
 class Report:
     """All volume groups that a node sees, and its physical volumes that are in none."""
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.storage.multipath.format import Conf
 
 _CLASSES = {
@@ -24,7 +24,7 @@ _CLASSES = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class DiskPath:
     """One path to a disk: the kernel's name (``sdb``), and what the disk says of itself."""
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from functools import partial
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change, Disruption, differences
 from kvmha.core.settings_file import split_lines, text_of
 
@@ -29,7 +29,7 @@ _GONE = "removed: another disk gets this alias"
 Scalar = str | int | bool
 
 
-@dataclass(frozen=True)
+@immutable
 class Line:
     """A setting (``key`` and ``value``) or a section's begin, by the line's number.
 
@@ -42,7 +42,7 @@ class Line:
     section: tuple[int, ...]
 
 
-@dataclass(frozen=True)
+@immutable
 class DesiredConf:
     """What the pillar says of the file; ``disks`` is WWID -> settings, such as ``alias``.
 

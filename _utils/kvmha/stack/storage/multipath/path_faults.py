@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import whole_seconds
 from kvmha.model import devices, timeouts
 from kvmha.model.cluster import ClusterSpec
@@ -22,7 +22,7 @@ from kvmha.stack.storage.multipath.warnings import (
 _DEFAULT_POLLING = 20  # multipath.conf(5): 4 times polling_interval, which is 5
 
 
-@dataclass(frozen=True)
+@immutable
 class SinglePath:
     """A name that leads to one of the ``count`` paths of a disk, which may also have a map."""
 
@@ -42,7 +42,7 @@ class SinglePath:
         return f"{self.path} is {paths} to its disk, not a multipath map (hint: {hint})"
 
 
-@dataclass(frozen=True)
+@immutable
 class DiskMap:
     """The map of a disk on a host; ``failover`` is the seconds that a dead path holds I/O."""
 

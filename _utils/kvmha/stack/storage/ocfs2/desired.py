@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from kvmha.core import consent
 from kvmha.core.consent import Signature
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.core.values import MIB
@@ -29,7 +30,7 @@ _JOURNAL_SMALLEST = 4 * MIB
 _BLOCKS_32_BIT = 2**32 - 1  # mkfs.ocfs2 refuses more without the journal option block64
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedVolume(ObservedDisk):
     """What was observed of a disk, and of the OCFS2 on it.
 
@@ -42,7 +43,7 @@ class ObservedVolume(ObservedDisk):
     online: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedStack:
     """What was observed of OCFS2 on a node; ``loadable`` modules are those not built in."""
 

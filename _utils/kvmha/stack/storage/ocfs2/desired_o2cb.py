@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.storage_part import HasStorage, StoragePart
@@ -27,7 +28,7 @@ SETTINGS = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedFiles:
     """What was observed of the files of a node; None where there is none."""
 
@@ -37,7 +38,7 @@ class ObservedFiles:
     enabled: bool
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedKernel:
     """What was observed of the kernel of a node.
 

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
 
 from kvmha.core.errors import output_of
+from kvmha.core.immutable import immutable
 
 COMMANDS = "stats\nls /\nslotmap\n"
 _NO_STACK = "classic o2cb"
 
 
-@dataclass(frozen=True)
+@immutable
 class Volume:
     """An OCFS2 volume: who it is for, what its root folder holds, and who has it mounted.
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from kvmha.core import settings_file
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change
 from kvmha.core.settings_file import Statement, split_lines
 
@@ -21,7 +22,7 @@ _PARAMETER = re.compile(r"^\s+(\w+)\s*=\s*(.*?)\s*$")
 Parameters = Mapping[str, str]
 
 
-@dataclass(frozen=True)
+@immutable
 class Stanza:
     """One stanza with its lines; ``kind`` is empty for what stands between stanzas."""
 
@@ -38,7 +39,7 @@ class Stanza:
         return replace(self, lines=tuple(lines))
 
 
-@dataclass(frozen=True)
+@immutable
 class DesiredCluster:
     """A cluster as it should stand in the file; ``nodes`` are parameters by name."""
 

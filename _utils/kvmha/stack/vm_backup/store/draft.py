@@ -6,13 +6,14 @@ import hashlib
 import re
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime, timezone
 from itertools import count
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.values import utc
 from kvmha.stack.vm_backup.format_records import Manifest
 from kvmha.stack.vm_backup.store import source, store
@@ -24,7 +25,7 @@ _SUMS, _NAME = "SHA256SUMS", "%Y%m%dT%H%M%SZ"
 SMB_STATISTICS = Path("/proc/fs/cifs/Stats")
 
 
-@dataclass(frozen=True)
+@immutable
 class Draft:
     """The folder ``path``, which was made when SMB's client had counted ``reconnects``."""
 

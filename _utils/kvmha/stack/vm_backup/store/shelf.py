@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
 from pathlib import Path
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.vm_backup import schedule
 from kvmha.stack.vm_backup.format_records import History, Identity, Manifest
 
 
-@dataclass(frozen=True)
+@immutable
 class Stored:
     """A backup with the ``sizes`` of its files, or the ``error`` that a restore would raise.
 
@@ -27,7 +27,7 @@ class Stored:
         return sum(self.sizes.values())
 
 
-@dataclass(frozen=True)
+@immutable
 class Shelf:
     """The ``backups`` in ``folder`` by name, oldest first. Some may be of the VM's namesakes."""
 

@@ -7,13 +7,14 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
 from kvmha.core import files, limits, printable
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.records import NewerFormat
 from kvmha.core.values import MIB
 from kvmha.model.cluster import ClusterSpec
@@ -36,7 +37,7 @@ _FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{_STRAY})"
 _VARIABLES_BYTES, _TPM_BYTES, _TPM_FILES = 65 * MIB, 4 * MIB, 32
 
 
-@dataclass(frozen=True)
+@immutable
 class Backup:
     """A backup in the ``folder`` of its VM, with all but its disks in memory.
 
@@ -191,7 +192,7 @@ def _layers(folder: Path, chain: Sequence[Manifest], disk: SavedDisk) -> list[La
     raise top.damaged(store.MANIFEST, f"{disk.target} builds on no full backup")
 
 
-@dataclass(frozen=True)
+@immutable
 class _Folder:
     """The files of one backup. A draft has a hidden ``path``."""
 

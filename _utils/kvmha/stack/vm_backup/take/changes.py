@@ -7,16 +7,16 @@ one is put back, they are saved again for as long as that bitmap is in use.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files, records
+from kvmha.core.immutable import immutable
 from kvmha.stack.vm_backup.transfer.clusters import Clusters, Extents
 
 _FILE = ".changes.json"
 
 
-@dataclass(frozen=True)
+@immutable
 class Saved:
     """``disks`` has the ``Clusters.masks`` that ``bitmap`` has ever had, as pairs."""
 

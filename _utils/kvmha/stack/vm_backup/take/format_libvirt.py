@@ -6,15 +6,15 @@ Sources: https://libvirt.org/formatbackup.html and formatcheckpoint.html.
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
 
 from lxml.builder import E
 
 from kvmha.core import xml_text
+from kvmha.core.immutable import immutable
 from kvmha.stack.vms.domain.format import Element
 
 
-@dataclass(frozen=True)
+@immutable
 class Disk:
     """A disk that the guest can write. ``path`` is empty if it is neither a file nor a device."""
 

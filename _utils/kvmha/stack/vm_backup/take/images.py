@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.stack.vm_backup.take.format_libvirt import Disk
 from kvmha.stack.vm_backup.transfer import nbd
@@ -11,7 +10,7 @@ from kvmha.stack.vm_backup.transfer.clusters import Clusters, Extents
 from kvmha.stack.vm_backup.transfer.nbd import Options
 
 
-@dataclass(frozen=True)
+@immutable
 class Source:
     """``disk`` at one instant, as the read-only ``image``.
 
@@ -25,7 +24,7 @@ class Source:
     is_tracked: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Instant:
     """All disks of a VM at one instant; the tracked ones have ``bitmap``.
 

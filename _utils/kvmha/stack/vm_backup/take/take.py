@@ -5,13 +5,13 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import nullcontext, suppress
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.values import age, rounded_size
 from kvmha.model.vms import Vm
@@ -75,7 +75,7 @@ def back_up(here: NodeContext, name: str, *, full: bool = False, has_slot: bool 
             raise KvmhaError(f"the backup of {name} failed: {failure}") from None
 
 
-@dataclass(frozen=True)
+@immutable
 class _Base:
     """The ``previous`` backup, whose bitmap stays in use; with ``why_full`` none builds on it."""
 

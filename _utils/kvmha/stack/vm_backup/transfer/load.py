@@ -6,12 +6,12 @@ import itertools
 import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 from typing import BinaryIO
 
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError, UnsafePath
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
 from kvmha.stack.vm_backup.transfer import nbd, stream
@@ -29,7 +29,7 @@ class Damaged(KvmhaError):
     """A backup is not what was saved."""
 
 
-@dataclass(frozen=True)
+@immutable
 class Layer:
     """A file in the folder of a backup. ``size`` is that of the disk."""
 

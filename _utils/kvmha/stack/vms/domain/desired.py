@@ -5,12 +5,13 @@ from __future__ import annotations
 import copy
 import uuid
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from lxml import etree
 
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import derived, recent_per_look
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
@@ -43,7 +44,7 @@ _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")
 _parse = recent_per_look(domain.parse)
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What there is of a VM.
 

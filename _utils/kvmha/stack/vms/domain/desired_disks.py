@@ -11,12 +11,13 @@ import json
 import re
 import string
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from kvmha.core import consent, values
 from kvmha.core.consent import Objection, Signature, Stamp
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change
 from kvmha.core.xml_text import select
 from kvmha.model.cluster import ClusterSpec
@@ -38,7 +39,7 @@ _TARGETS = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Written:
     """``disks.json``: how far each volume or device was written, by its place.
 
@@ -51,7 +52,7 @@ class Written:
     install: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Block:
     """What was seen of a volume or device: its size, what it carries, how far a run got with it.
 
@@ -65,7 +66,7 @@ class Block:
     stamp: Stamp = field(default=consent.unstamped, repr=False, compare=False)
 
 
-@dataclass(frozen=True)
+@immutable
 class ObservedDisks:
     """What was seen of a VM's disks beside its image files.
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.overlays import target_of
 
@@ -13,7 +13,7 @@ _WRITABLE = "devices/disk[source][not(readonly or @device='cdrom' or @device='fl
 _NAMES = {"volume": ("pool", "volume"), "network": ("protocol", "name")}
 
 
-@dataclass(frozen=True)
+@immutable
 class Difference:
     """The sources of the disk ``target``; empty on the side that has no such disk."""
 

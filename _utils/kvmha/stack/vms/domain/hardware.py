@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import field, fields
 
 from lxml import etree
 
 from kvmha.core import xml_text
+from kvmha.core.immutable import immutable
 from kvmha.stack.vms.domain.format import Element
 
 # Not the namespace of the record of owned values: libvirt keeps one element for each namespace.
@@ -38,7 +39,7 @@ _MODELS = (
 _QEMU_CPU = "qemu64"
 
 
-@dataclass(frozen=True)
+@immutable
 class Hardware:
     """What a VM was created with. ``type`` is the hypervisor for which ``cpu`` was chosen.
 
@@ -57,7 +58,7 @@ class Hardware:
     tpm: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Swtpm:
     """A host's swtpm. ``obstacle`` is why it cannot hand over a TPM's shared state."""
 
@@ -65,7 +66,7 @@ class Swtpm:
     obstacle: str
 
 
-@dataclass(frozen=True)
+@immutable
 class Offer:
     """What one host can run: machine types, and CPU models and SELinux label by hypervisor."""
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 import copy
 import hashlib
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from lxml import etree
 
 from kvmha.core import values, xml_text
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.stack.vms.cdrom import desired as cdrom
 from kvmha.stack.vms.domain import defaults, match, merge, overlays, pci, updates
@@ -25,7 +26,7 @@ _REMOVABLE = "self::*[@type='kvm']/vcpus/vcpu[@enabled='yes'][@hotpluggable='yes
 _PATH = "source/@*[name()='file' or name()='dev']"
 
 
-@dataclass(frozen=True)
+@immutable
 class Step:
     """How ``change`` is made: a command of virsh with what follows the domain's name.
 
@@ -45,7 +46,7 @@ class Step:
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
 
-@dataclass(frozen=True)
+@immutable
 class Live:
     """What can be done to a running domain, and what it then still is not."""
 

@@ -8,10 +8,11 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from kvmha.core import xml_text
+from kvmha.core.immutable import immutable
 from kvmha.stack.vms.domain.defaults import UNITS, size_of
 
 DEFAULT_PAGE = "0"  # in the place of a size: the host's default for huge pages
@@ -38,7 +39,7 @@ _NAMED = {
 }
 
 
-@dataclass(frozen=True)
+@immutable
 class Cpu:
     """A domain's CPU: ``model``, with features that it ``requires`` or ``disables``.
 
@@ -53,7 +54,7 @@ class Cpu:
     is_lenient: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Needs:
     """The names of ``things`` by kind, the CPU, and memory in bytes.
 
@@ -70,7 +71,7 @@ class Needs:
     tpm_state: str = ""
 
 
-@dataclass(frozen=True)
+@immutable
 class Cpus:
     """The named ``models`` that a host can give, all that it has a name for, and its own CPU."""
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import copy
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from kvmha.core import values
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
@@ -35,7 +35,7 @@ def _firmware(root: Element) -> dict[str, Any]:
     return domain
 
 
-@dataclass(frozen=True)
+@immutable
 class Part:
     """Something that a domain stands on: its ``role``, such as nvram, and its path.
 
@@ -49,7 +49,7 @@ class Part:
     format: str = "raw"
 
 
-@dataclass(frozen=True)
+@immutable
 class PathFacts:
     """A file or a ``block`` device on one node.
 

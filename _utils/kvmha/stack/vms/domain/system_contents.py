@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -18,7 +18,7 @@ from kvmha.stack.vms.install.install import install
 from kvmha.stack.vms.tasks.tasks import Task
 
 
-@dataclass(frozen=True)
+@immutable
 class Minion:
     """What Salt does for a VM on this node.
 

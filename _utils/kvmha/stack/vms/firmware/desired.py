@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import uuid
-from dataclasses import dataclass
 
 from kvmha.core import values
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -18,7 +18,7 @@ from kvmha.stack.vms.firmware.desired_xml import STORES, TPMS
 HOW_TO = "docs/how-to/uefi-and-tpm.md"
 
 
-@dataclass(frozen=True)
+@immutable
 class Wanted:
     """The state of a VM that lies in its folder.
 
@@ -31,7 +31,7 @@ class Wanted:
     elsewhere: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What one host has of that state.
 

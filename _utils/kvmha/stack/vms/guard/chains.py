@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError, Refused, of_system
+from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.vms.domain import overlays
@@ -23,7 +23,7 @@ _PROTOCOL = re.compile(r"[^/]*:")  # as path_has_protocol in QEMU's block.c
 _FORMATS = ("raw", "qcow2", "qcow", "qed", "vmdk", "vdi", "vhdx", "vpc")
 
 
-@dataclass(frozen=True)
+@immutable
 class Member:
     """A file of a chain: a guest sees ``size`` bytes, and it takes ``used`` of its filesystem."""
 

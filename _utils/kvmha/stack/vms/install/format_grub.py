@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 import shlex
-from dataclasses import dataclass
+
+from kvmha.core.immutable import immutable
 
 # Where SLES 16, SLES 15 and RHEL, and Debian keep it.
 PLACES = ("/boot/grub2/grub.cfg", "/EFI/BOOT/grub.cfg", "/boot/grub/grub.cfg")
@@ -12,7 +13,7 @@ _COMMAND = re.compile(r"^\s*\$?(linux|initrd)(?:efi|16)?\s+(.+)$", re.MULTILINE)
 _VARIABLE_OR_DRIVE = re.compile(r"(?<!\S)\([^)]*\)|\$\{\w+\}|\$\w+")
 
 
-@dataclass(frozen=True)
+@immutable
 class Entry:
     """The paths of a kernel and its initrd on the medium, and the kernel's arguments."""
 

@@ -10,12 +10,13 @@ import hashlib
 import re
 import struct
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from uuid import UUID
 
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY
 from kvmha.stack.host.processes import handles, link, name, processes
 from kvmha.stack.vms.libvirt import rpc
@@ -29,7 +30,7 @@ _SECONDS = 600  # a lock waits until a dead host is fenced
 _HINT = f"see journalctl -u virtlockd, then repeat {DEPLOY}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Guest:
     """``owner`` is how virtlockd knows it. ``sources`` has the flags of each lease, by disk."""
 

@@ -9,12 +9,12 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from tempfile import TemporaryDirectory
 from typing import Any, TypeVar
 
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed
+from kvmha.core.immutable import immutable
 from kvmha.core.memo import once
 from kvmha.core.runner import Runner
 from kvmha.stack.vms.domain.format import NAMESPACE
@@ -54,7 +54,7 @@ _STDIN, _MARK = "/dev/stdin", "==next=="
 T = TypeVar("T")
 
 
-@dataclass(frozen=True)
+@immutable
 class Domain:
     """One domain of this host, with its state in virsh's word.
 
@@ -72,7 +72,7 @@ class Domain:
         return self.state in _ACTIVE
 
 
-@dataclass(frozen=True)
+@immutable
 class Standing:
     """Whether a domain, network or pool is active, and started with libvirt."""
 

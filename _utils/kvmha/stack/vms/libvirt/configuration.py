@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import time
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -23,7 +23,7 @@ from kvmha.stack.vms.libvirt.client import Libvirt
 _SHOWN = "ActiveState,UnitFileState,ExecMainStartTimestampMonotonic"
 
 
-@dataclass(frozen=True)
+@immutable
 class Host:
     """This node: its libvirt daemon, and the id of its minion."""
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
@@ -21,7 +22,7 @@ DROP_INS = (*desired_shutdown.PATHS, *desired_restarts.PATHS)
 _Settings = dict[str, str | int | bool]
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What there is: file texts (None: no file), and what libvirt starts on its own.
 
@@ -38,7 +39,7 @@ class Observed:
     virtlockd: bool = False
     autostart: Sequence[str] = ()
     running: Sequence[str] = ()
-    tcp: desired_tcp.Observed = desired_tcp.Observed()  # noqa: RUF009 - frozen
+    tcp: desired_tcp.Observed = desired_tcp.Observed()
 
 
 def settings(spec: ClusterSpec, minion: str) -> _Settings:

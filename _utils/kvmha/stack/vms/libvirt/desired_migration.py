@@ -6,11 +6,12 @@ Why the keys travel as they do: docs/adr/0013-public-keys-travel-as-pillar.md.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from kvmha.core import marked_block
 from kvmha.core.errors import KvmhaError
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
@@ -20,7 +21,7 @@ KEY = "kvmha_migration"  # below ~/.ssh of root
 KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
 
 
-@dataclass(frozen=True)
+@immutable
 class Identity:
     """What one node shows of itself: the public key that root there migrates with, host keys."""
 
@@ -28,7 +29,7 @@ class Identity:
     host_keys: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What there is on this node: texts of files (None: no file), and whether it has its key."""
 
@@ -38,7 +39,7 @@ class Observed:
     known: str | None = None
 
 
-@dataclass(frozen=True)
+@immutable
 class DesiredTrust:
     """The lines of our block in each file; none of them where nothing moves by ssh.
 

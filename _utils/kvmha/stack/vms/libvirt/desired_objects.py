@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from ipaddress import ip_interface
 from typing import TypeVar
 
 from kvmha.core import consent, values
 from kvmha.core.errors import InvalidInput, Problem, Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan, differences
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
@@ -22,7 +23,7 @@ _Named = TypeVar("_Named", Network, Pool, PoolVolume)
 UNKNOWN = "libvirt is not responding yet, so its networks and pools are unknown"
 
 
-@dataclass(frozen=True)
+@immutable
 class DesiredObject:
     """A ``network`` or ``pool`` as it should be: its settings, and the folder that it stands on."""
 
@@ -37,7 +38,7 @@ class DesiredObject:
         return f"{self.kind}:{self.name}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What there is of a network or pool.
 
@@ -54,7 +55,7 @@ class Observed:
     users: Sequence[str] = ()
 
 
-@dataclass(frozen=True)
+@immutable
 class Volume:
     """What there is of a volume: its XML and path, who uses it, and whether its pool is active.
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
@@ -48,7 +48,7 @@ _PROGRAMS = (
 )
 
 
-@dataclass(frozen=True)
+@immutable
 class Types:
     """The policy's types for libvirt's files, and those of the folders ``above`` the mounts."""
 
@@ -63,7 +63,7 @@ class Types:
         return self.images.startswith("virt")
 
 
-@dataclass(frozen=True)
+@immutable
 class Wrong:
     """A file or folder that has the type ``found``, and needs ``wanted``."""
 

@@ -6,8 +6,7 @@ socket from systemd (https://libvirt.org/remote.html, libvirtd-tcp.socket).
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.stack.vms.libvirt import format_conf
@@ -15,7 +14,7 @@ from kvmha.stack.vms.libvirt import format_conf
 PORT = 16509
 
 
-@dataclass(frozen=True)
+@immutable
 class Observed:
     """What there is: texts of the daemon's file and of our drop-in, and whether it listens."""
 

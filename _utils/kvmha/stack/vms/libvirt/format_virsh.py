@@ -6,15 +6,15 @@ import ipaddress
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 
 from kvmha.core import values
 from kvmha.core.errors import output_of
+from kvmha.core.immutable import immutable
 
 _VOLUME = re.compile(r"\s?(.+?)\s{2,}(/.*?)\s*\Z")
 
 
-@dataclass(frozen=True)
+@immutable
 class Block:
     """A disk of a running domain; ``capacity`` is what the guest sees, in bytes, 0 if unknown."""
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from kvmha.core.immutable import immutable
 
 VERSION = 1
 CREATE, DELETE, REVERT = "snapshot_vm", "delete_snapshot", "revert_vm"  # the commands
 
 
-@dataclass(frozen=True)
+@immutable
 class Saved:
     """One snapshot: what the disks hold below their overlays with the number ``layer``.
 
@@ -23,7 +25,7 @@ class Saved:
     is_quiesced: bool = False
 
 
-@dataclass(frozen=True)
+@immutable
 class Begun:
     """A command that has not ended, with the overlays that it creates or merges.
 
@@ -41,7 +43,7 @@ class Begun:
         return f"salt-run kvmha.{self.command} {vm} {self.name}{confirm}"
 
 
-@dataclass(frozen=True)
+@immutable
 class Catalogue:
     """The snapshots of a VM, oldest first. Each builds on the one before it.
 
@@ -70,7 +72,7 @@ class Catalogue:
         return self.snapshots[self.snapshots.index(saved) + 1 :]
 
 
-@dataclass(frozen=True)
+@immutable
 class Usage:
     """A catalogue with the bytes that each snapshot takes, and the size of the disks below."""
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import glob
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
+from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
@@ -16,7 +16,7 @@ from kvmha.stack.vms.guard import chains, guard
 from kvmha.stack.vms.images import OnProgress
 
 
-@dataclass(frozen=True)
+@immutable
 class Layer:
     """One file: the guest sees ``size`` bytes, and ``used`` bytes of the filesystem are taken."""
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY
 from kvmha.core.runner import Runner
@@ -29,7 +29,7 @@ _ROLE = "configuration//primitive[@id=$id]/meta_attributes/nvpair[@name='target-
 _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"
 
 
-@dataclass(frozen=True)
+@immutable
 class Machine:
     """Only a ``task`` may merge, because that can take hours."""
 

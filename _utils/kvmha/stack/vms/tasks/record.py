@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from kvmha.core.errors import Refused
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY
 from kvmha.stack.history.caller import started_by
 
@@ -17,7 +16,7 @@ RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
 
 
-@dataclass(frozen=True)
+@immutable
 class Record:
     """The latest task of its ``kind`` on ``vm``, at ``percent`` of its ``stage``.
 

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import astuple, dataclass, field
+from dataclasses import astuple, field
 
+from kvmha.core.immutable import immutable
 from kvmha.core.values import age, rounded_size
 
 _SHORTEST_PERIOD = 5.0  # seconds
 
 
-@dataclass(frozen=True)
+@immutable
 class Counters:
     """Seconds of ``cpu`` time, and bytes; or the same for each second. None is unknown."""
 
@@ -20,7 +21,7 @@ class Counters:
     network_sent: float | None = 0.0
 
 
-@dataclass(frozen=True)
+@immutable
 class Reading:
     """The ``totals`` of a QEMU process when it was ``seconds`` old."""
 
@@ -39,7 +40,7 @@ class Reading:
         return Counters(*map(rate, astuple(earlier.totals), astuple(self.totals)))
 
 
-@dataclass(frozen=True)
+@immutable
 class Readings:
     """Rates count from ``base``. The process is known by the clock tick at which it ``started``."""
 
@@ -54,7 +55,7 @@ class Readings:
         return Readings(self.started, self.last, reading)
 
 
-@dataclass(frozen=True)
+@immutable
 class VmUsage:
     """A VM since it started on this host, or migrated to it, at the epoch ``start_time``.
 

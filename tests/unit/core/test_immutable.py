@@ -1,12 +1,14 @@
-"""The vocabulary's classes behave as frozen dataclasses do."""
+"""Immutable classes behave as frozen dataclasses do."""
 
 from __future__ import annotations
 
 import copy
 import dataclasses
+import functools
 
 import pytest
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cib import Constraint
 from kvmha.model.cib.parts import NvSet, Pair
 from kvmha.model.storage import Filesystem
@@ -55,3 +57,38 @@ def test_a_field_without_a_default_is_needed():
 
 def test_an_object_shows_what_it_holds():
     assert "rsc='web'" in repr(location())
+
+
+@pytest.fixture(params=[immutable, dataclasses.dataclass(frozen=True)], ids=["ours", "python"])
+def login(request):
+    @request.param
+    class Login:
+        user: str
+        password: str = dataclasses.field(default="", repr=False)
+        line: int = dataclasses.field(default=0, compare=False, kw_only=True)
+
+        def __post_init__(self):
+            object.__setattr__(self, "user", self.user.lower())
+
+        @functools.cached_property
+        def home(self):
+            return f"/home/{self.user}"
+
+    return Login
+
+
+def test_a_secret_field_is_not_shown(login):
+    assert repr(login("Root", "secret")).endswith("Login(user='root', line=0)")
+
+
+def test_uncompared_fields_and_cached_properties_do_not_count(login):
+    first = login("a", line=1)
+    assert first.home == "/home/a"
+    assert {first} == {login("a", line=2)}
+    assert first != login("a", "secret")
+
+
+@pytest.mark.parametrize(("args", "named"), [(("a", "b", 1), {}), (("a",), {"user": "b"})])
+def test_an_argument_too_many_is_refused(login, args, named):
+    with pytest.raises(TypeError):
+        login(*args, **named)
