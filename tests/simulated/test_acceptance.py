@@ -160,6 +160,19 @@ def test_the_users_maintenance_is_not_ended(site_with):
     assert site.cluster.hosts["ha-host1"].held
 
 
+@pytest.mark.parametrize("is_taken_over", [False, True])
+def test_a_killed_tests_maintenance_is_ended_unless_the_user_took_it_over(site_with, is_taken_over):
+    site = site_with()
+    kill_after(site, HARMLESS, "on_node.hold")
+    (host,) = (it for it in site.cluster.hosts.values() if it.held)
+    if is_taken_over:
+        assert site.type(f"maintenance {host.name} confirm={host.name}").status == 0
+    preview = str(site.type(f"{HARMLESS} test=True").answer)
+    assert ("end its maintenance" in preview) is not is_taken_over
+    outcome = site.type(HARMLESS)
+    assert (host.held, bool(named(outcome, "failed"))) == (is_taken_over, is_taken_over)
+
+
 @pytest.mark.parametrize("kind", ["pillar", "directory", "domain"])
 def test_what_else_has_the_name_is_not_touched(site_with, kind):
     site = site_with({"vms[0].name": NAME} if kind == "pillar" else {})

@@ -32,6 +32,7 @@ from kvmha.operations.vm.snapshot import on_master as snapshots
 from kvmha.stack.pillar.acceptance_vm import NAME, with_acceptance_vm
 
 TITLE = "an acceptance test"
+REASON = "acceptance"  # of its standby; an administrator's maintenance replaces it
 _SNAPSHOT = "acceptance"
 _SHOWN = 5  # lines of a plan
 
@@ -104,7 +105,7 @@ def maintain(trial: Trial, node: str, restarts: Sequence[str]) -> Found:
         raise Refused(text, hint="repeat the command")
     trial.note(maintenance=node, restarts=tuple(restarts))
     allow = {"resource_restart": list(restarts)}
-    maintenance.apply(trial.plain(), node, allow=allow, confirm=node)
+    maintenance.apply(trial.plain(), node, allow=allow, confirm=node, reason=REASON)
     _end_maintenance(trial)
     return Found(f"restarted {', '.join(restarts)}" if restarts else "no VM was interrupted")
 

@@ -96,6 +96,8 @@ def _record(job: Job, earlier: Record | None, *, again: bool) -> Record:
     new = Record(job.cluster.cluster.name, job.pillar, kvmha.__version__, now)
     if not earlier:
         return new
+    if job.snapshot.reason_of(earlier.maintenance, needs_quorum=False) != checks.REASON:
+        earlier = replace(earlier, maintenance="", restarts=())
     is_same = (earlier.pillar, earlier.kvmha) == (new.pillar, new.kvmha)
     is_open = earlier.verdict != PASSED and now - earlier.began < _CONTINUED_WITHIN
     if is_same and is_open and not again:

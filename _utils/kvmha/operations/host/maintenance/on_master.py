@@ -49,9 +49,10 @@ def apply(
     allow: AllowanceLike = "",
     confirm: str = "",
     test: bool = False,
+    reason: str = "maintenance",
 ) -> dict[str, Any]:
     """Begin or ``end`` the maintenance of ``node``; see ``salt-run kvmha.maintenance``."""
-    title, work = f"the maintenance of {node}", _end if end else _begin
+    title, work = f"the maintenance of {node}", _end if end else partial(_begin, reason=reason)
     name = f"{'return' if end else 'maintenance'} of {node}"
     return run(
         master,
@@ -65,7 +66,7 @@ def apply(
     )
 
 
-def _begin(job: Job, node: str) -> Work:
+def _begin(job: Job, node: str, reason: str) -> Work:
     def closing() -> list[str]:
         foreign, answering = (
             foreign_vms(job, node),
@@ -79,7 +80,7 @@ def _begin(job: Job, node: str) -> Work:
 
     job.leave_out(set(job.snapshot.out_of_service) - {node})
     return Work(
-        leave_steps(job, node, "maintenance"),
+        leave_steps(job, node, reason),
         confirm=node,
         effect=f"begins the maintenance of {node}",
         command=("maintenance", node),

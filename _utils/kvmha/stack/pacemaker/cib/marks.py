@@ -25,7 +25,7 @@ HOLD = "kvmha-switch-hold-"  # ids of what keeps resources unmanaged, see ``agen
 CHECK = "kvmha-check-"  # ids of the constraints that keep a filesystem unmounted for its check
 TARGETS = "kvmha-target-", "kvmha-start-"  # ids of ``steering``'s targets: no mark, and no drift
 # Why kvmha took a node out of service (its attribute kvmha-REASON), and the code of that mark.
-REASONS = {"maintenance": "OUT_OF_SERVICE", "patch": "PATCHING"}
+REASONS = {"maintenance": "OUT_OF_SERVICE", "patch": "PATCHING", "acceptance": "UNDER_TEST"}
 # The codes of marks, with the verbs for people.
 _VERBS = {
     STOPPED: "stopped on purpose",
@@ -37,6 +37,7 @@ _VERBS = {
     "STANDBY": "put into standby",
     "OUT_OF_SERVICE": "taken out of service by kvmha.maintenance",
     "PATCHING": "taken out of service by kvmha.patch",
+    "UNDER_TEST": "taken out of service by kvmha.acceptance_test",
     "FENCING_REQUESTED": "marked for fencing",
     "CLUSTER_MAINTENANCE": "the cluster was put into maintenance",
     "ALL_STOPPED": "all resources were stopped on purpose",
