@@ -121,6 +121,7 @@ class Host:
         kept, and each call runs alone and gets its own error.
         """
         virsh = ("virsh", "-q", "-c", self._uri)
+        commands = [words for words in commands if (*virsh, *words, None) not in self._printed]
         if len(commands) < 2:
             return
         script = f"; echo {_MARK}; ".join(map(shlex.join, commands))

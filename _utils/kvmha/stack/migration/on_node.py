@@ -104,7 +104,10 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
     asked = (*own.items(), *question.needs.items())
     kinds = {it.virttype for name, it in asked if it.cpu.mode or name in question.live}
     cpus = [("domcapabilities", f"--virttype={kind}") for kind in sorted(kinds)]
-    host.prefetch([("capabilities",), LIST, *cpus])
+    active = sorted(path.stem for path in Path(RUNNING).glob("*.xml"))
+    described = {*question.live, *(question.vms if question.compares_disks else ())}
+    xmls = [("dumpxml", name) for name in active if name in described]
+    host.prefetch([("capabilities",), LIST, *cpus, *xmls])
     domains = running(host, question.live)
     kinds |= {it.fit.needs.virttype for it in domains.values()}
     stored = {name: root for name, (root, why) in read.items() if not why}
@@ -127,7 +130,7 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
             for name, it in question.needs.items()
         },
         cpus={kind: host.cpu(kind) for kind in sorted(kinds)},
-        active=tuple(sorted(path.stem for path in Path(RUNNING).glob("*.xml"))),
+        active=tuple(active),
         uuid=host.uuid(),
         restarting=tuple(sorted(on_this_host(replace(spec, vms=tuple(vms))).restarting_vms)),
         user_ids=_ids(host, spec),
@@ -138,15 +141,12 @@ def _other_disks(
     host: Host, spec: ClusterSpec, vms: list[Vm]
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield the VMs that write to a disk here which they would not have after a failover."""
-    active = {name for name, it in host.libvirt.domains().items() if it.active}
-    own, texts = [vm for vm in vms if vm.name in active], {}
-    with suppress(CommandFailed):  # one has just stopped
-        texts = host.libvirt.xmls([vm.name for vm in own])
-    for vm in own:
-        if vm.name in texts and not _lost_disks(spec, vm, texts[vm.name]):
-            continue
-        # A job changes the domain and its file in two steps, and may have ended just now.
-        with suppress(CommandFailed):
+    active = host.virsh(*LIST).splitlines()
+    for vm in (vm for vm in vms if vm.name in active):
+        with suppress(CommandFailed):  # it has just stopped
+            if not _lost_disks(spec, vm, host.virsh("dumpxml", vm.name)):
+                continue
+            # A job changes the domain and its file in two steps, and may have ended just now.
             is_busy = holder(spec.folder_of(vm))
             if not is_busy and (lost := _lost_disks(spec, vm, host.libvirt.xml(vm.name))):
                 yield vm.name, lost
