@@ -57,6 +57,9 @@ def _ask(run: Path, daemon: str, seconds: float) -> Kind | None:
             return None if daemon != LIBVIRT or rpc.has_qemu_driver(peer) else "dead"
     except TimeoutError:
         return late
+    except (ConnectionResetError, BrokenPipeError):
+        # A helper hangs up on a client that SELinux hides from it, and still serves libvirt.
+        return None if daemon in HELPERS and process_of(daemon, None) else "dead"
     except (FileNotFoundError, ConnectionError):
         return "dead"
 

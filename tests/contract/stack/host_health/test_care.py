@@ -206,3 +206,21 @@ def test_a_filesystem_that_takes_nothing_is_a_fault(tmp_path, damage, text):
         assert [it.text for it in disks.faults(tmp_path)] == [f"the filesystem /run {text}"]
     finally:
         subprocess.run(["umount", run], check=True)
+
+
+def test_a_daemon_that_turns_its_client_away_is_not_dead(daemons_up):
+    """It does that to a client that SELinux hides from it, and to one of another user."""
+    root, _ = daemons_up
+    for name in ("virtlockd", "virtlogd"):
+        (root / f"run/libvirt/{name}-sock").chmod(0o777)
+    folder, helpers = os.open(root / "run/libvirt", os.O_PATH), daemons.processes()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(daemons, "RUN", f"/proc/self/fd/{folder}")
+        patch.setattr(daemons, "processes", lambda: helpers)
+        os.seteuid(65534)
+        try:
+            found = list(daemons.faults(Path("/"), ["virtlockd", "virtlogd"]))
+        finally:
+            os.seteuid(0)
+            os.close(folder)
+    assert found == []
