@@ -151,6 +151,8 @@ def replacing(path: str | Path, *, mode: int | None = None, owner: str = "") -> 
                 os.fchmod(handle, stat.S_IMODE(old.st_mode) if old else new_mode)
                 if replaced and replaced.st_uid in _trusted():
                     _copy_label(f"/proc/self/fd/{folder}/{name}", handle)
+                elif str(path).startswith("/etc/"):  # a policy may take it for a run-time file
+                    _copy_label(f"/proc/self/fd/{folder}/.", handle)
                 yield stream
                 stream.flush()
                 os.fsync(handle)
