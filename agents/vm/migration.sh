@@ -221,7 +221,10 @@ migration_errors() { # prints those of virsh in the text $1 as one line
     local - line all IFS=$'\n'
     set -o noglob
     for line in $1; do
-        if [[ $line == 'error: '* ]]; then all+=${line#error:}; fi
+        case $line in
+            'error: '*) all+=${line#error:} ;;
+            *': Connection reset by peer') all+=" $line" ;; # ssh's last line has its reason
+        esac
     done
     all=${all//[^[:print:]]/ }
     if [[ $all ]]; then echo "${all:1:400}"; else cause_in "$1"; fi
