@@ -28,6 +28,9 @@ NOT_BY_KVMHA = (
     rf"(virtd|sshd)_t (?!({OURS}):).*",  # permissive in the lab
     r"\w+ (sysfs|proc|proc_\w+|sysctl|sysctl_\w+|cgroup|nsfs|pidfs)_t:.*",  # facts of the kernel
     r"svirt_t \w+:(anon_inode|io_uring) .*",  # QEMU tries io_uring, and does without
+    r"svirt_t virtd_t:dir search",  # it logs who has ended it
+    r"virtlo(g|ck)d_t bin_t:dir search",  # they look for their own program
+    r"systemd_machined_t vsock_device_t:.*",
 )
 
 
@@ -83,6 +86,8 @@ def test_a_deployment_starts_a_confined_guest_with_a_confined_virsh(story):
     assert domains(host, "qemu-system-x86") == {"svirt_t"}
     story.until(lambda: domains(host, "virsh") == {"virsh_t"})  # the agent's, which awaits reboots
     assert story.deploy()["changes"] == 0
+    relabelled = host.run("restorecon -nvR /etc/kvmha /etc/corosync /etc/modules-load.d").stdout
+    assert not relabelled
 
 
 @pytest.mark.disrupts(vms=["web1"])

@@ -42,9 +42,23 @@ _PROGRAMS = (
     "  (allow ssh_keygen_t user_home_dir_t (dir (search)))",
     f"  (allow ssh_keygen_t ssh_home_t {_WRITE_IN})",
     "  (allow ssh_keygen_t ssh_home_t (file (create getattr open write)))",
+    "  (allow virsh_ssh_t user_home_dir_t (dir (search)))",
     "  (allow virsh_ssh_t ssh_home_t (dir (getattr search)))",
     "  (allow virsh_ssh_t ssh_home_t (file (getattr open read)))",
     "  (allow virsh_t virsh_ssh_t (process (signal sigkill))))",
+    # vgcfgbackup and vgcfgrestore have their file in a temporary folder.
+    "(optional kvmha_lvm",
+    "  (allow lvm_t initrc_tmp_t (dir (getattr search open read write add_name remove_name)))",
+    "  (allow lvm_t initrc_tmp_t (file (create getattr open read append lock rename))))",
+)
+# libvirt's daemons hang up unless they can read /proc/PID/stat of their client. SUSE's policy runs
+# the minion and the watcher as unconfined_service_t.
+_CLIENTS = tuple(
+    f"(optional kvmha_{daemon}_{client}"
+    f" (allow {daemon} {client} (dir (search)))"
+    f" (allow {daemon} {client} (file (getattr open read))))"
+    for daemon in (*_DAEMONS, "virtqemud_t")
+    for client in ("initrc_t", "unconfined_service_t")
 )
 
 
@@ -126,7 +140,7 @@ def summary(wrong: Collection[Wrong]) -> str:
 
 def module(types: Types, mounts: Iterable[str]) -> tuple[str, str]:
     """Return the name and the CIL text of the policy module; the name changes with the text."""
-    text = "\n".join([*_contexts(types, mounts), *_rules(types), *_PROGRAMS]) + "\n"
+    text = "\n".join([*_contexts(types, mounts), *_rules(types), *_PROGRAMS, *_CLIENTS]) + "\n"
     return f"kvmha_{hashlib.sha256(text.encode()).hexdigest()[:8]}", text
 
 
