@@ -63,7 +63,7 @@ Only the piece `selinux` runs on a kernel with [SELinux](../how-to/selinux.md). 
 and `sesearch` confirm its labels and rules. Labels are written to real files. | |
 | Debian 13 | That piece: two enforcing hosts with GFS2. The policy's modules for corosync and \
 Pacemaker are off, and libvirtd and sshd are permissive. virsh, QEMU, virtlogd, virtlockd and \
-mount are confined. | |
+mount are confined. `lab/image/selinux.cil` adds the rules that Debian's own programs lack. | |
 | SLES, Leap | nothing | openSUSE's policy of October 2024 |
 | RHEL 9 | nothing | Fedora's policy of October 2024 |
 | all | | how libvirt labels a VM's files, and how GFS2 shares labels between hosts |"""

@@ -31,6 +31,7 @@ NOT_BY_KVMHA = (
     r"svirt_t virtd_t:dir search",  # it logs who has ended it
     r"virtlo(g|ck)d_t bin_t:dir search",  # they look for their own program
     r"systemd_machined_t vsock_device_t:.*",
+    r"dmidecode_t memory_device_t:chr_file read",  # for libvirtd: the lab has no DMI table
 )
 
 
