@@ -51,6 +51,13 @@ extension, whose repository provides the pattern and the kernel modules.
 _LIBVIRT = """
 The column *libvirt* names the default daemon. If a host runs or has enabled the other one, kvmha
 uses that, and never starts both. `kvmha.init` proposes the first of the cluster filesystems."""
+_COROSYNC_2 = """
+## corosync 2.4
+
+The stand-in for SLES 15 has corosync 3. The main job has also passed there in a manual run with
+corosync 2.4.6, built without SUSE's patches: three hosts, one link, SBD, OCFS2 and a power loss.
+Pacemaker 2.1.5 and dlm_controld 4.1 were Debian's, each with an adapter for one call that 2.4
+lacks. No cluster with corosync 2 was tested with two links or a qdevice."""
 _SELINUX = """
 ## SELinux
 
@@ -74,7 +81,7 @@ def page() -> str:
     known = {release.name: release.platform for release in platforms.RELEASES}
     lines = [_INTRODUCTION, *(_row(name, platform) for name, platform in known.items())]
     tried = tried_platforms.table(known, tried_platforms.marked(_TESTS), pieces_page.recorded())
-    lines += [_LIBVIRT, *tried, _SELINUX]
+    lines += [_LIBVIRT, *tried, _COROSYNC_2, _SELINUX]
     lines += ["", "## Required packages", ""]
     lines += [f"* {names}: {packages}" for names, packages in _alike(known, _always)]
     lines += ["", "## Packages for optional features", ""]
