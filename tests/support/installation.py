@@ -63,7 +63,7 @@ def install_wheel(folder: Path) -> Path:
     """Build the wheel and install it; return the target."""
     source = copy_source(folder / "source")
     subprocess.run([*_PIP, "wheel", *_OFFLINE, "--wheel-dir", folder, source], check=True)
-    (wheel,) = folder.glob(re.search(r"salt-pip install \./(\S+)", block("salt-pip install"))[1])
+    (wheel,) = folder.glob(re.search(r"salt-pip install dist/(\S+)", block("salt-pip install"))[1])
     return install(wheel, folder)
 
 
