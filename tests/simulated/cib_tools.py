@@ -17,6 +17,7 @@ _PARSER = etree.XMLParser(remove_blank_text=True)
 _VERSION = {"epoch": "1", "num_updates": "0", "admin_epoch": "0"}
 _KEPT = ("have-quorum", "dc-uuid", "crm_feature_set", "validate-with")
 _EXPIRY = re.compile(r'(?<= end=")[^"]+')
+_LONG_AGO = 1_700_000_000
 
 
 class Output(NamedTuple):
@@ -30,13 +31,26 @@ class Output(NamedTuple):
 
 @functools.cache
 def canonical(xml: str) -> str:
-    """Return ``xml`` without layout, version and dates of expiry."""
+    """Return ``xml`` without layout, version, dates of expiry and times of actions."""
     root = etree.fromstring(_EXPIRY.sub("2999-01-01 00:00:00Z", xml).encode(), _PARSER)
     if root.tag == "cib":
         kept = {name: root.get(name) for name in _KEPT if name in root.attrib}
         root.attrib.clear()
         root.attrib.update(kept | _VERSION)
+        _keep_only_the_order(root.xpath("status//lrm_rsc_op[@last-rc-change]"))
     return etree.tostring(root, method="c14n").decode()
+
+
+def _keep_only_the_order(actions: list[etree._Element]) -> None:
+    """Date ``actions`` back, so that the next transition is later than all of them.
+
+    The scheduler orders the actions of two nodes by their second, which ``crm_simulate`` takes
+    from the clock. It could not tell where a VM is that has moved there and back within one.
+    """
+    times = sorted({int(action.get("last-rc-change")) for action in actions})
+    for action in actions:
+        rank = times.index(int(action.get("last-rc-change")))
+        action.set("last-rc-change", str(_LONG_AGO + rank))
 
 
 @functools.cache
