@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.core.fingerprint import fingerprint
 from tests.salt.conftest import ROOT
 from tests.support.installation import install_wheel
 
@@ -93,9 +94,16 @@ def test_modules_of_a_checkout_load(tmp_path):
     assert_complete(loaded)
 
 
-@pytest.mark.slow
 def test_installed_modules_load_and_the_wheel_has_all_files_for_nodes(tmp_path, wheel):
     assert_complete(ask(tmp_path, path=str(wheel)))
     states = [path.relative_to(ROOT / "salt") for path in ROOT.glob("salt/**/*.sls")]
     code = [path.relative_to(ROOT) for kind in KINDS for path in ROOT.glob(f"_{kind}/**/*.py")]
     assert not [path for path in [*states, *code] if not (wheel / "kvmha/_salt" / path).is_file()]
+
+
+def test_an_installed_master_has_the_code_that_it_serves(wheel):
+    """Otherwise it takes its nodes for outdated, and each plan syncs them and asks them again."""
+    show = "from kvmha.core.fingerprint import fingerprint; print(fingerprint())"
+    for folder in (wheel, wheel / "kvmha/_salt/_utils"):
+        printed = subprocess.check_output([sys.executable, "-Ec", show], cwd=folder, text=True)
+        assert printed.strip() == fingerprint(), folder
