@@ -200,7 +200,7 @@ class SimulatedWorld:
         fresh = self.fresh_pillar()
         if function == "saltutil.refresh_pillar" or kwargs.get("name") == SURVEY:
             self.pillars[name] = fresh
-        if function == "saltutil.refresh_pillar":
+        if function in ("saltutil.refresh_pillar", "test.ping"):
             return {"ret": True, "retcode": 0}
         if kwargs.get("spec") and self.pillars[name]["kvmha"] != self.document:
             self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does

@@ -211,3 +211,15 @@ def test_a_vm_leaves_a_host_whose_minion_is_silent(site_with, vm):
     outcome, seconds = timed(site, command, {host_of(site, vm): NEVER})
     assert outcome.status == 0 and seconds < 30, outcome.problems
     assert host_of(site, vm) == SPARE
+
+
+def test_a_plan_that_syncs_a_node_waits_for_a_silent_one_only_once(site_with, monkeypatch):
+    site, answer = site_with(), Minion.kvmha_observe__plan
+    current, once = timed(site, "plan", {SPARE: NEVER})
+    monkeypatch.setattr(
+        Minion, "kvmha_observe__plan", lambda *node, **kw: answer(*node, **kw) | {"code": "older"}
+    )
+    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+    outdated, seconds = timed(site, "plan", {SPARE: NEVER})
+    assert outdated.problems == current.problems and "does not respond" in current.problems[0]
+    assert once < seconds < once + 10

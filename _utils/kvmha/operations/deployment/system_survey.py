@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -44,20 +44,22 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
 
     New nodes get the master's modules first. So does a node that has other code, or fails: any
     older release does. State runs that a killed run has left on the nodes are waited for. Hosts
-    that are offline or out of service are not, except ``needed``.
+    that are offline or out of service are not, except ``needed``. A silent minion is waited for
+    only once.
     """
     nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
     # The nodes of a new cluster cannot resolve ``auto`` yet: the master records it after the plan.
     locking = "virtlockd" if members.starts_with_leases(master.config_folder, cluster) else ""
     seen = _when_idle(nodes, cluster, needed, locking)
-    stale = [problem.place for problem in seen.failures if problem.code != "NODE_SILENT"]
+    unheard = [problem.place for problem in seen.failures if problem.code == "NODE_SILENT"]
+    stale = [problem.place for problem in seen.failures if problem.place not in unheard]
     stale += [node for node, it in seen.answers.items() if it.code != fingerprint.fingerprint()]
     if stale:
         master.sync(cluster, stale)
-        seen = _when_idle(nodes, cluster, needed, locking)
+        seen = _when_idle(nodes, cluster, needed, locking, unheard)
     if locking and any(answer.in_use for answer in seen.answers.values()):
-        seen = _when_idle(nodes, cluster, needed, "")
+        seen = _when_idle(nodes, cluster, needed, "", unheard)
     master.run.in_use = seen.in_use
     master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))
     return seen
@@ -67,15 +69,17 @@ def observe_again(
     master: Master, cluster: ClusterSpec, pillar: str, only: frozenset[str]
 ) -> Survey:
     """Return the same at the end of a run, with ``only`` the steps that have these IDs."""
-    return _ask(Nodes.of(master, pillar, cluster), cluster, "", "", only)
+    return _ask(Nodes.of(master, pillar, cluster), cluster, "", "", only=only)
 
 
-def _when_idle(nodes: Nodes, cluster: ClusterSpec, needed: str, locking: str) -> Survey:
+def _when_idle(
+    nodes: Nodes, cluster: ClusterSpec, needed: str, locking: str, unheard: Collection[str] = ()
+) -> Survey:
     """Ask until no state run is at work on any node; return the last answers."""
     latest: list[Survey] = []
 
     def busy() -> list[str]:
-        latest[:] = [_ask(nodes, cluster, needed, locking)]
+        latest[:] = [_ask(nodes, cluster, needed, locking, unheard=unheard)]
         return [node for node, answer in latest[0].answers.items() if answer.busy]
 
     wait_until_idle(nodes.master, cluster, busy)
@@ -87,20 +91,26 @@ def _ask(
     cluster: ClusterSpec,
     needed: str,
     locking: str,
+    *,
     only: frozenset[str] | None = None,
+    unheard: Collection[str] = (),
 ) -> Survey:
-    """Ask the nodes in service once. An offline host may still be up, so it gets a ping."""
+    """Ask the nodes in service once.
+
+    A host that is offline, or was ``unheard`` a moment ago, may still be up: it gets a ping.
+    """
     master, began = nodes.master, nodes.master.world.clock()
     names = master.in_service(cluster)
 
     def waits(so_far: _Answers) -> dict[str, Wait]:
         seen = _snapshot(nodes, so_far)
-        return {name: wait for name in names if name != needed and (wait := _wait(seen, name))}
+        lost = {name: wait for name in names if name != needed and (wait := _wait(seen, name))}
+        return lost | dict.fromkeys(unheard, Wait.NO)
 
     answers = nodes.try_until(waits, names, survey, locking, only)
     seen = _snapshot(nodes, answers)
     silent = (it for it in names if answers[it] == SILENT and it not in seen.out_of_service)
-    offline = [name for name in silent if _wait(seen, name) is Wait.NO]
+    offline = [name for name in silent if name in unheard or _wait(seen, name) is Wait.NO]
     seconds = max(_PING, (master.world.clock() - began) / 5)  # longer on a busy day
     alive = nodes.within(seconds).replies(offline, "test.ping", {})
     answers |= nodes.try_until(lambda _: {}, alive, survey, locking, only)
