@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import difflib
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -20,6 +21,7 @@ from tests.pieces import catalog, record
 from tests.pieces.piece import SALT, Piece
 
 _NO_TESTS = 5  # pytest's exit status
+_MARKS_SLOW = re.compile(r"\bmark\.slow\b|^from tests\.conftest import .*\bslow\b", re.MULTILINE)
 
 
 def main(argv: Sequence[str]) -> int:
@@ -51,8 +53,16 @@ def long_tests() -> list[str]:
     return [line for line in lines if line.startswith(record.LONG_FOLDERS) and "::" in line]
 
 
+def slow_files() -> list[str]:
+    """Return the files of the piece ``slow``. Asking pytest would take a minute."""
+    folders = (CHECKOUT / "tests" / folder for folder in catalog.SLOW.tests)
+    paths = (path for folder in folders for path in folder.rglob("test_*.py"))
+    marked = (path for path in paths if _MARKS_SLOW.search(path.read_text(encoding="utf-8")))
+    return [str(path.relative_to(CHECKOUT)) for path in marked]
+
+
 def collect() -> None:
-    """Make the record list the long tests that each piece has now."""
+    """Make the record list the long tests that each piece has now, and the slow files."""
     tests = long_tests()
     with record.edited(record.PATH) as passes:
         for name in set(passes) - {piece.name for piece in catalog.LONG}:
@@ -61,6 +71,7 @@ def collect() -> None:
             own = [test for test in tests if piece.takes(test, catalog.ALL)]
             others = [it for it in passes.get(piece.name, ()) if "::" not in it]
             record.set_entries(passes, piece.name, own + others)
+        record.set_entries(passes, catalog.SLOW.name, slow_files())
     pieces_page.write()
 
 

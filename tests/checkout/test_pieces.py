@@ -8,10 +8,10 @@ import sys
 import pytest
 
 from kvmha.stack.pillar import load
-from scripts.run_piece import long_tests
+from scripts.run_piece import long_tests, slow_files
 from tests.conftest import ROOT
 from tests.pieces import record
-from tests.pieces.catalog import ALL, LONG
+from tests.pieces.catalog import ALL, LONG, SLOW
 from tests.support.check_all import check_all
 
 SITES = {f"{it.name}-{at}": site for it in ALL for at, (_, site) in enumerate(it.parts) if site}
@@ -55,6 +55,11 @@ def test_the_record_lists_the_long_tests_of_each_piece():
     listed = {(name, entry) for name in passes for entry in passes[name] if "::" in entry}
     expected = {(it.name, test) for it in LONG for test in tests if it.takes(test, ALL)}
     assert not listed ^ expected, "run ./check --long --collect"
+
+
+def test_the_record_lists_the_files_with_slow_tests():
+    listed = record.read(record.PATH)[SLOW.name]
+    assert not listed.keys() ^ slow_files(), "run ./check --long --collect"
 
 
 @check_all("site", {name: site for name, site in SITES.items() if isinstance(site.pillar, dict)})

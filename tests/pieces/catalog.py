@@ -52,6 +52,9 @@ _OF_AGENTS = (
 # fmt: off
 QUICK = Piece("check", "the main job with a power loss, in the lab", _MAIN_JOB,
               Site(pillars.demo(), release="bookworm", image="bare", deployed=False))
+SLOW = Piece("slow", "the tests marked slow that need no lab",
+             dict.fromkeys(["simulated/", "salt/", "contract/", "unit/", "manual/"], REST),
+             options=(*SIDE_BY_SIDE, "-m", "slow"))
 
 # Together they show each promise of the project's README.
 CORE = (
@@ -174,9 +177,7 @@ FURTHER = (
     Piece("drills-others", "all other drills, their refusals, and each fault by itself",
           live(drill_watched=REST, planted=REST, faults=REST, drills=REST), _BREADTH),
 
-    Piece("slow", "the tests marked slow that need no lab",
-          dict.fromkeys(["simulated/", "salt/", "contract/", "unit/", "manual/"], REST),
-          options=(*SIDE_BY_SIDE, "-m", "slow")),
+    SLOW,
     Piece("sweep", "each call and each write of the agents fails and hangs", {"sweep/": REST},
           options=("-n", "logical", "-m", "slow")),
     Piece("bash-4.4", "the agents' tests on the bash of SLES 15; needs micromamba or conda",
