@@ -214,6 +214,7 @@ def trial(
     own = [(name.removeprefix(RUNNER), arguments) for name, arguments in calls]
     opts = options(folder, MASTER if role == RUNNER else role, {"kvmha": cluster}, test=False)
     opts["pillar_roots"] = {"base": [str(folder)]}
+    opts["pki_dir"] = str(folder / "pki")  # Salt 3006 creates it in order to list the minions
     opts["module_dirs"] = [str(ROOT), str(ROOT / "tests/fleet")]  # the last one wins
     opts.update(more.pop("opts", {}))
     asked = {"opts": {key: opts[key] for key in opts}, "document": cluster, "calls": own, **more}
