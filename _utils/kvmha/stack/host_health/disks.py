@@ -34,9 +34,14 @@ def _mounts(root: Path) -> dict[str, Path]:
     mounts: dict[str, Path] = {}
     for folder in (files.below(root, name) for name in _FOLDERS):
         if folder.is_dir():
-            mount = next(it for it in (folder, *folder.parents) if it == root or it.is_mount())
+            mount = next(it for it in (folder, *folder.parents) if it == root or _is_mount(it))
             mounts.setdefault(str("/" / mount.relative_to(root)), folder)
     return mounts
+
+
+def _is_mount(folder: Path) -> bool:
+    """A bind mount has the device of its parent, and matters if it has other flags."""
+    return folder.is_mount() or os.statvfs(folder).f_flag != os.statvfs(folder.parent).f_flag
 
 
 def _fault(folder: Path) -> str:
