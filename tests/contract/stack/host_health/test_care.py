@@ -208,6 +208,17 @@ def test_a_filesystem_that_takes_nothing_is_a_fault(tmp_path, damage, text):
         subprocess.run(["umount", run], check=True)
 
 
+def test_a_read_only_bind_mount_of_a_sound_filesystem_is_a_fault(tmp_path):
+    files.make_folder(tmp_path / "var/lib")
+    files.make_folder(cache := tmp_path / "var/cache")
+    subprocess.run(["mount", "-o", "bind,ro", cache, cache], check=True)
+    try:
+        texts = [fault.text for fault in disks.faults(tmp_path)]
+    finally:
+        subprocess.run(["umount", cache], check=True)
+    assert texts == ["the filesystem /var/cache is read-only"]
+
+
 def test_a_daemon_that_turns_its_client_away_is_not_dead(daemons_up):
     """It does that to a client that SELinux hides from it, and to one of another user."""
     root, _ = daemons_up
