@@ -127,5 +127,5 @@ def test_evidence_holds_journals_consoles_and_logs(one_node: Lab, tmp_path: Path
 
 
 def test_a_second_up_is_refused(one_node: Lab) -> None:
-    with pytest.raises(LabError, match=r"up already \(hint: python -m lab down\)"):
+    with pytest.raises(LabError, match=r"up already \(hint: .* lab down --name t-one\)"):
         one_node.up(nodes=1)
