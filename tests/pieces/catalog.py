@@ -43,6 +43,8 @@ _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _AGEING = Site(pillars.on_both_filesystems(2), nodes=2, mem="1536M", bmc=True, iscsi=True)
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
+# The file's other tests would be skipped on Debian 12 and 13, and that would count as a pass.
+_OLD_SWTPM = {"long/test_tpm_migrates.py": ["an_old_swtpm"]}
 _OF_AGENTS = (
     "(sweep and not single_call) or _agent.py or boot_script or firmware_state or guest_monitor"
     " or halted_guests or suspended_checks or migration_failures or migration_queries"
@@ -183,15 +185,15 @@ FURTHER = (
     Piece("salt-3006", "all tests of Salt, on 3006", {"salt/": REST}, options=SIDE_BY_SIDE,
           venv=".venv-3006"),
     Piece("tools", "the lab's commands; installations, restic, Borg, libguestfs; an old swtpm",
-          {"lab/": REST} | whole("install_live", "backups_off_site", "one_file_back",
-                                 "tpm_migrates")),
+          {"lab/": REST} | whole("install_live", "backups_off_site", "one_file_back") | _OLD_SWTPM),
     Piece("programs-trixie", "all contract tests; real guests and killed jobs without a lab",
-          {"contract/": REST}
-          | whole("tpm_migrates", "busy_guest_migrates", "cloud_image_boots", "firmware_follows",
+          {"contract/": REST} | _OLD_SWTPM
+          | whole("busy_guest_migrates", "cloud_image_boots", "firmware_follows",
                   "vms_leave_live", "running_guest_changes", "notifications_of_three",
                   "snapshot_kills", "vm_backup_killed", "restore_and_proof"),
           options=SIDE_BY_SIDE, chroot="trixie"),
-    Piece("programs-sid", "all contract tests", {"contract/": REST} | whole("tpm_migrates"),
+    Piece("programs-sid", "all contract tests; a guest with a TPM migrates",
+          {"contract/": REST} | whole("tpm_migrates"),
           options=SIDE_BY_SIDE, chroot="sid"),
 )
 # fmt: on
