@@ -18,6 +18,12 @@ mkdir -p "$folder/changes" "$folder/work" "$root$checkout" "$root$cache" "$root/
 mount -t overlay -o "lowerdir=$checkout,upperdir=$folder/changes,workdir=$folder/work" \
     overlay "$root$checkout"
 mount --bind "$cache" "$root$cache"
+# Tests read the releases from Git's history, which a worktree has elsewhere.
+if [ -f "$checkout/.git" ]; then
+    history=$(git -C "$checkout" rev-parse --path-format=absolute --git-common-dir)
+    mkdir -p "$root$history"
+    mount --bind -o ro "$history" "$root$history"
+fi
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
 cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
 # Python environments are of one release.

@@ -123,28 +123,44 @@ def test_unknown_release_is_refused_wherever_it_is_named(
     assert not list(cached.iterdir())
 
 
+def run_on_another_release(checkout: Path, command: str) -> str:
+    """Run ``command`` on a system that has this machine's programs and nothing else."""
+    made, kept = checkout.with_name("made"), checkout.with_name("cache")
+    if not made.exists():
+        for folder in (kept, *(made / "root" / name for name in FOLDERS)):
+            folder.mkdir(parents=True)
+        for name in ("bin", "lib", "lib64", "sbin"):
+            (made / "root" / name).symlink_to(f"usr/{name}")
+    mounted = f'mount --bind /usr {made}/root/usr && exec sh "$@"'
+    spaces = ["--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+    script = [str(chroot.HERE / "chroot.sh"), *map(str, (made, checkout, kept))]
+    argv = ["unshare", *spaces, "sh", "-c", mounted, "sh", *script, "sh", "-c", command]
+    return subprocess.check_output(argv, text=True)
+
+
 def test_another_release_keeps_what_it_writes_to_the_checkout(tmp_path: Path) -> None:
-    checkout, made, kept = tmp_path / "checkout", tmp_path / "made", tmp_path / "cache"
-    for folder in (checkout / ".venv", kept, *(made / "root" / name for name in FOLDERS)):
-        folder.mkdir(parents=True)
-    for name in ("bin", "lib", "lib64", "sbin"):
-        (made / "root" / name).symlink_to(f"usr/{name}")
+    checkout = tmp_path / "checkout"
+    (checkout / ".venv").mkdir(parents=True)
     (checkout / "file").write_text("ours")
 
-    def run(command: str) -> str:
-        """Run it on a system that has this machine's programs and nothing else."""
-        mounted = f'mount --bind /usr {made}/root/usr && exec sh "$@"'
-        spaces = ["--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        script = [str(chroot.HERE / "chroot.sh"), *map(str, (made, checkout, kept))]
-        argv = ["unshare", *spaces, "sh", "-c", mounted, "sh", *script, "sh", "-c", command]
-        return subprocess.run(argv, check=True, capture_output=True, text=True).stdout
+    def run(command: str) -> list[str]:
+        return run_on_another_release(checkout, command).split()
 
-    assert run("ls -A; cat file; echo theirs > file; touch .venv; ls /home").split() == [
-        "file", "ours",
-    ]  # fmt: skip
-    assert run("ls -A; cat file; unshare --user true").split() == [".venv", "file", "theirs"]
+    assert run("ls -A; cat file; echo theirs > file; touch .venv; ls /home") == ["file", "ours"]
+    assert run("ls -A; cat file; unshare --user true") == [".venv", "file", "theirs"]
     assert (checkout / "file").read_text() == "ours"
     assert (checkout / ".venv").is_dir()
+
+
+def test_another_release_reads_the_history_of_a_worktree(tmp_path: Path) -> None:
+    author = "-c user.name=test -c user.email=test@example.com"
+    make = (
+        f"git init -q first && cd first && git {author} commit -q --allow-empty -m toy"
+        " && git worktree add -q ../checkout"
+    )
+    subprocess.run(["sh", "-c", make], cwd=tmp_path, check=True)
+    assert run_on_another_release(tmp_path / "checkout", "git log --format=%s") == "toy\n"
+    assert run_on_another_release(tmp_path / "checkout", "git tag new || echo no") == "no\n"
 
 
 def test_all_missing_programs_are_named_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
