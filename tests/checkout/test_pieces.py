@@ -40,6 +40,7 @@ def test_each_test_of_a_file_with_a_lab_is_watched(tests):
 
 def test_each_file_and_word_of_a_piece_selects_a_test(tests):
     assert len({piece.name for piece in ALL}) == len(ALL)
+    tests = {*tests, *long_tests()}  # also those that are skipped here
     for piece in ALL:
         own = [test.partition("::") for test in tests if piece.takes(test, ALL)]
         assert not [test for test in tests if len(piece.parts_with(test, ALL)) > 1]
