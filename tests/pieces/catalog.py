@@ -43,7 +43,7 @@ _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _AGEING = Site(pillars.on_both_filesystems(2), nodes=2, mem="1536M", bmc=True, iscsi=True)
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
-# The file's other tests would be skipped on Debian 12 and 13, and that would count as a pass.
+# The file's other tests need a newer swtpm than Debian 12 and 13 have.
 _OLD_SWTPM = {"long/test_tpm_migrates.py": ["an_old_swtpm"]}
 _OF_AGENTS = (
     "(sweep and not single_call) or _agent.py or boot_script or firmware_state or guest_monitor"

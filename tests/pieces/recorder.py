@@ -68,7 +68,8 @@ class Recorder:
         test, entry = report.nodeid, record.entry_of(report.nodeid)
         if hasattr(self.config, "workerinput"):  # the report reaches the controller, too
             return
-        if report.failed or (report.skipped and test in self.labs):
+        # A file may have cases for other releases of a program. A test by itself has to run.
+        if report.failed or (report.skipped and entry == test):
             self.failed.add(entry)
         self.phases[test] |= {report.when, "call"} if report.skipped else {report.when}
         if self.phases[test] == _PHASES:

@@ -56,6 +56,7 @@ catalog.LONG = [
     piece.Piece("vms", "", {"test_d.py": ()}, Site(),
                 then=[piece.Part({"test_d.py": ["late"]}, Site())]),
     piece.Piece("slow", "", {"unit_": ()}),
+    piece.Piece("tools", "", {"test_e.py": ()}),
 ]
 catalog.ALL = [catalog.QUICK, *catalog.LONG]
 """
@@ -111,6 +112,12 @@ def test_a_failure_a_broken_promise_and_a_skip_are_no_pass():
     fences = case("two", "story.incidents.resets.append('ha-host2')")
     check(*HOSTS, a=case("one", "1 / 0") + fences + case("three", "pytest.skip()") + case("four"))
     assert passed() == ["four"]
+
+
+def test_a_long_test_without_a_lab_has_no_pass_if_it_is_skipped():
+    tests = "del pytestmark\ndef test_one(): pytest.skip()\ndef test_two(): 1\n"
+    check("--piece=tools", "--record=passes.json", e=tests)
+    assert passed("tools") == ["two"]
 
 
 def test_a_sequence_is_repeated_from_its_start():
