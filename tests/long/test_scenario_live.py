@@ -14,17 +14,19 @@ from tests.simulated import call_log
 pytestmark = pytest.mark.lab
 
 SCENARIO = Path(__file__).parents[1] / "simulated/scenarios/maintenance"
+HISTORY = "jobs.on_node.receive"  # sent by the runner's record of a command, which is not simulated
 
 
 def changing_calls(salt: Path) -> dict[str, str]:
     """Return a line for each call in the master's job cache that may change a node, by job id."""
     loads = (path.read_bytes() for path in salt.glob("cache/jobs/*/*/.load.p"))
     jobs = (msgpack.unpackb(load, strict_map_key=False) for load in loads)
-    return {
+    calls = {
         job["jid"]: call_log.line(job["tgt"], job["fun"], job["arg"][-1])
         for job in jobs
         if job.get("tgt_type") == "list" and call_log.is_changing(job["fun"])
     }
+    return {jid: line for jid, line in calls.items() if HISTORY not in line}
 
 
 @pytest.mark.disrupts(vms=["web1"])
