@@ -138,7 +138,7 @@ def test_a_host_whose_watchdog_cannot_be_stopped_stays_in_service(story: Story) 
     node.run("systemctl reboot", check=False)
     story.until(lambda: boots(story) != booted)
     story.lab.wait_minions()
-    story.until(lambda: story.succeeds("ha-host2", "mountpoint /srv/fast"))
+    story.until(lambda: story.succeeds("ha-host2", "mountpoint /srv/vmstore"))
     run(story, f"{command} test=True")
 
 

@@ -1,7 +1,7 @@
 """All pieces. After a change, run ``./check --long --collect`` for the table in README.md.
 
-A file meets the lab as the files before it have left it. Sites that filter packets, mount XFS or
-run o2cb need the compiled kernel.
+A file meets the lab as the files before it have left it. Sites that filter packets, mount XFS, run
+o2cb or read a watchdog's settings need the compiled kernel.
 """
 
 from __future__ import annotations
@@ -132,7 +132,8 @@ FURTHER = (
           live(scenario=REST, backup=REST, maintenance=REST), _LIVED_IN, then=[
         Part(live(broken_host=REST, meanwhile=REST, settings=REST), _LIVED_IN),
         Part(live(vm_disks=REST, passwords=REST), _LIVED_IN),
-        Part(live(drill_preview=REST, new_master=REST, notifications=REST),
+        Part(live(maintenance=["whose_watchdog"], drill_preview=REST, new_master=REST,
+                  notifications=REST),
              Site(pillars.one_vm(), kernel="compiled")),
     ]),
     Piece("sick-hosts", "each daemon is killed, frozen and restarted; each failure of a migration",
