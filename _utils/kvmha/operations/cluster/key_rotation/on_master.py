@@ -19,6 +19,7 @@ from kvmha.operations.cluster.key import on_master as master_key
 from kvmha.operations.cluster.key_rotation import on_node
 from kvmha.operations.deployment import system_survey
 from kvmha.operations.deployment.cluster_wide import SWITCH
+from kvmha.operations.host.patch.on_node import boot_id
 from kvmha.stack.corosync import node_key
 from kvmha.stack.services import desired_restarts
 
@@ -28,6 +29,7 @@ _RISK = (
     "in rare cases corosync loses a node in the switch; that host is then fenced, and its VMs "
     "restart"
 )
+_LOST = "{} was reset during the switch, and has the new key; for its VMs: salt-run kvmha.history"
 
 
 def apply(
@@ -63,8 +65,9 @@ def _work(job: Job, *, live: bool) -> Work:
             _renew(job)
         if not live:
             return Plan((change,))
-        _switch(job)
-        return Plan((change,), notes=backups.around_change(job.master, "after a new key").notes)
+        lost = [_LOST.format(host) for host in _switch(job)]
+        gaps = backups.around_change(job.master, "after a new key").notes
+        return Plan((change,), notes=(*lost, *gaps))
 
     cost = Disruption.RELOAD if live else Disruption.NONE
     text = "the pending key" if begun else "a new random key"
@@ -108,10 +111,11 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
         yield "this corosync version loads a new key only at startup (hint: omit live=True)"
 
 
-def _switch(job: Job) -> None:
-    """Give all nodes the new key, then have corosync change over on all at once."""
+def _switch(job: Job) -> list[str]:
+    """Give all nodes the new key, and change over on all at once; return the hosts that it cost."""
     members = job.snapshot.partitions[0].members
     nodes = [node.name for node in job.snapshot.nodes if node.runs_corosync]
+    boots = job.ask_each(nodes, boot_id)
     job.master.progress("writing corosync's key on all nodes")
     keys = job.ask_each([node.name for node in job.cluster.nodes], on_node.write_key)
     if len(set(keys.values())) > 1:
@@ -120,6 +124,7 @@ def _switch(job: Job) -> None:
     job.ask_each([node for node in nodes if node in members][:1], on_node.reload)
     job.ask_each(nodes, on_node.end_switch)
     job.wait("quorate")
+    return [node for node, now in job.ask_each(nodes, boot_id).items() if now != boots[node]]
 
 
 def _outstanding(job: Job) -> Plan:
