@@ -127,7 +127,7 @@ def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
         if problem.code == "VM_PAUSED":  # it cannot shut down, and would lose its pending writes
             yield problem.text()
     ours = {node.name for node in job.cluster.nodes} | set(removal.retired_ids(job).values())
-    for disk in cluster_wide.disks(todo.to_dict()):
+    for disk in sorted(cluster_wide.disks(todo.to_dict()) & set(job.cluster.fencing.disks)):
         read = [it.slots[disk] for it in job.snapshot.each(SbdDisks).values() if disk in it.slots]
         if not read:
             yield f"{disk}: no node could read its slots (hint: salt-run kvmha.status)"
