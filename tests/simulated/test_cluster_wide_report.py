@@ -1,8 +1,8 @@
-"""What a deployment reports of the changes that it made while the cluster was stopped."""
+"""What a deployment plans and reports of the changes that need a stop of the cluster."""
 
 from __future__ import annotations
 
-from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.plan import Action, Change, Disruption, Plan
 from tests.simulated.simulated_node import Node, state_result
 
 
@@ -29,3 +29,12 @@ def test_a_file_that_differs_by_node_has_a_line_for_each(site_with, changed, mon
     lines = site.type("deploy allow=cluster_stop").answer["changed"]
     found = {(line.partition(": ")[0], line.split()[-1]) for line in lines if "/etc/own" in line}
     assert found == {(name, name) for name in ("ha-host1", "ha-host2", "ha-host3")}, lines
+
+
+def test_a_filesystem_that_gets_a_new_cluster_name_needs_no_sbd_slots(site_with, monkeypatch):
+    address = "gfs2:/dev/disk/by-id/scsi-lab-gfs:cluster"
+    change = Change(Action.UPDATE, address, "old", "alpha", Disruption.CLUSTER_STOP)
+    site = site_with()
+    monkeypatch.setattr(Node, "cluster_wide__plan_changes", lambda _: Plan((change,)))
+    outcome = site.type("deploy allow=cluster_stop test=True")
+    assert not outcome.problems and address in str(outcome.answer)
