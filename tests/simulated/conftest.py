@@ -15,6 +15,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kvmha.jobs.seal import Keys
+from tests.simulated import simulated_world
 from tests.simulated.scenario_player import Site
 
 
@@ -25,6 +26,19 @@ def _rare_collections() -> Iterator[None]:
     gc.set_threshold(100_000)
     yield
     gc.set_threshold(*thresholds)
+
+
+@pytest.fixture
+def monkeypatch(monkeypatch):
+    """Keep the cached answers of a patched cluster apart from those of other tests."""
+    patch = monkeypatch.setattr
+
+    def with_new_answers(*args, **kwargs):
+        patch(*args, **kwargs)
+        patch(simulated_world, "_ANSWERS", {})
+
+    monkeypatch.setattr = with_new_answers
+    return monkeypatch
 
 
 @pytest.fixture(scope="session")

@@ -60,7 +60,6 @@ def test_a_stop_of_the_cluster_cancels_all_tasks(site):
 
 def test_the_job_of_a_backup_does_not_refuse_a_move(site, monkeypatch):
     site.cluster.hosts["ha-host3"].tasks["db1"] = BACKUP
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     monkeypatch.setattr("kvmha.stack.vms.lock.holder", lambda _: "a backup on ha-host3")
     for command in ("move_vm db1 to=ha-host1", "restart_vm db1"):
         impact = site.type(f"{command} test=True").answer["impact"]
@@ -70,7 +69,6 @@ def test_the_job_of_a_backup_does_not_refuse_a_move(site, monkeypatch):
 def lock(monkeypatch, vm):
     """Let the real modules find the lock of a restore."""
     jobs = {f"/srv/vmstore/{vm}": "a restore on ha-host3"}
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     monkeypatch.setattr("kvmha.stack.vms.lock.holder", lambda folder: jobs.get(folder, ""))
 
 

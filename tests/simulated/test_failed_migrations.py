@@ -9,7 +9,6 @@ import pytest
 from kvmha.stack.pacemaker.cib import document
 from kvmha.stack.pacemaker.cib.marks import marks
 from tests.contract.stack.resources.test_migration_targets import UNDER_WAY, migrating
-from tests.simulated import simulated_world
 from tests.simulated.cluster_model import REFUSAL
 from tests.simulated.simulated_node import Node
 
@@ -112,7 +111,6 @@ def test_a_preview_refuses_a_migration_that_would_fail(site, changed, monkeypatc
     def unreachable(node, question):
         return replace(facts(node, question), peers=dict.fromkeys(question["targets"], REFUSAL))
 
-    monkeypatch.setattr(simulated_world, "_ANSWERS", {})
     monkeypatch.setattr(Node, "migration__offer", unreachable)
     assert REFUSAL in str(site.type(f"{command} test=True").problems)
 

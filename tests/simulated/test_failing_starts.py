@@ -16,11 +16,6 @@ from tests.simulated.simulated_node import Node
 REASON = "per-device boot elements cannot be used together with os/boot elements"
 
 
-@pytest.fixture(autouse=True)
-def _own_answers(monkeypatch):
-    monkeypatch.setattr(simulated_world, "_ANSWERS", {})
-
-
 @pytest.fixture
 def refusing(monkeypatch):
     """Return the hosts whose libvirt refuses the XML of web1, at first all."""

@@ -36,7 +36,6 @@ def test_an_earlier_fsck_prevents_both_a_mount_and_a_repair(held, monkeypatch, o
     def use(node, name):
         return "open in fsck.ocfs2 (pid 7)" if node.host.name == "ha-host3" else ""
 
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     monkeypatch.setattr(Minion, "filesystem_check__use", use)
     assert "ha-host3: vmstore is open in fsck" in str(held.type(f"{CHECK} {option}").problems)
     assert "/srv/vmstore/damage" in held.cluster.files

@@ -10,7 +10,6 @@ STATUS = """<domstatus><domain><devices><disk><source file="/data/old1.raw"/>
 
 
 def test_the_copy_of_a_killed_adoption_keeps_its_host_in_service(site_with, tmp_path, monkeypatch):
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     monkeypatch.setattr(on_node, "RUNNING", str(tmp_path))
     (tmp_path / "old1.xml").write_text(STATUS)
     site = site_with()

@@ -34,11 +34,9 @@ class Lun:
 def lun(site_with, monkeypatch):
     site_with({}, out=2)  # the sites are deployed before the LUN is enlarged
     lun, report = Lun(), Minion.kvmha_observe__plan
-    answers = {}  # the world keeps them by its own state, which lacks the LUN
-    monkeypatch.setattr(simulated_world, "_ANSWERS", answers)
 
     def grow(node, layer):
-        answers.clear()
+        simulated_world._ANSWERS.clear()  # they are kept by a state that lacks the LUN
         lun.used = layer["possible"]
         lun.grown_by.append(node.host.name)
 

@@ -26,7 +26,6 @@ def test_a_repeated_import_tells_the_faults_of_its_source(site_with, monkeypatch
     site, parse = site_with(), format_ovf.parse
     command = "import_vm /srv/vmstore/in/vm.ova networks='{VM Network: {bridge: br0}}'"
     entry = site.type(command).answer["entry"]
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     monkeypatch.setattr(format_ovf, "parse", lambda *it: replace(parse(*it), obstacles=("cut",)))
     assert "check the source: cut" in site.type(command).answer["notes"]
     site.document = site.document | {"vms": [*site.document["vms"], entry]}

@@ -26,7 +26,6 @@ def test_it_gets_what_the_others_have_before_its_standby_ends(  # noqa: PLR0917
         return Plan((Change.between(address, None, "new"),) * is_due).to_dict()
 
     site = site_with(out=0)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     monkeypatch.setattr(Minion, function, standin_plan, raising=False)
     outcome = site.type("maintenance ha-host1 end=True confirm=ha-host1")
     assert outcome.status == 0, outcome.problems
@@ -42,7 +41,6 @@ def test_it_gets_the_boot_services_that_the_others_have(site_with, monkeypatch, 
         return Plan((Change.between("service:kvmha-boot.install", None, "new"),) * is_due).to_dict()
 
     site = site_with(out=0)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     for verb in ("plan", "install"):
         monkeypatch.setattr(Minion, f"maintenance__{verb}_services", standin, raising=False)
     assert site.type("maintenance ha-host1 end=True confirm=ha-host1").status == 0

@@ -14,6 +14,7 @@ from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.views.explain import Explanation, Placement
 from kvmha.operations.cluster.status import on_node
 from kvmha.stack import node_calls
+from tests.simulated import simulated_world
 from tests.simulated.simulated_world import Killed, Minion
 
 NEVER = 10_000
@@ -85,7 +86,6 @@ def test_nodes_with_older_code_give_an_unknown_state_and_the_way_on(site_with, m
 
     site = site_with()
     monkeypatch.setattr(node_calls, "marked", lacking)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     outcome = site.type("vms")
     row = outcome.answer["vms"]["db1"]
     assert (outcome.status, row["state"]) == (1, "unknown") and "kvmha.plan" in row["unknown"][0]
@@ -104,7 +104,6 @@ def test_an_explanation_waits_longer_only_for_the_dc(site_with, monkeypatch, dc,
         return Placement(dc, Explanation(vm, "it runs") if here == dc else None)
 
     monkeypatch.setattr(on_node, "explained", scheduler_stand_in)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     answer = timed(site_with(), "explain db1", {SPARE: 25})[0].answer
     assert ([it["by"] for it in answer["explanations"]], answer["silent"]) == ([dc], silent)
 
@@ -122,7 +121,6 @@ def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeyp
         return ObservedNode.from_dict(seen | {"busy": ["kvmha_job.act"] if is_busy else []})
 
     monkeypatch.setattr(Minion, "readers__observe", busy_at_first)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     assert timed(site, "snapshot_vm db1 second", {slow: 20})[1] > 40
     assert timed(site, "snapshot_vm db1 third", {slow: 20})[1] == 2
 
@@ -132,11 +130,10 @@ def observing(monkeypatch, name, changes):
     observe = Minion.readers__observe
 
     def changed(node, aspects, **_):
-        answers.clear()
+        simulated_world._ANSWERS.clear()
         return replace(observe(node, aspects), **(changes() if node.host.name == name else {}))
 
     monkeypatch.setattr(Minion, "readers__observe", changed)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", answers := {})
 
 
 @pytest.mark.parametrize("dies", [False, True])
@@ -219,7 +216,6 @@ def test_a_plan_that_syncs_a_node_waits_for_a_silent_one_only_once(site_with, mo
     monkeypatch.setattr(
         Minion, "kvmha_observe__plan", lambda *node, **kw: answer(*node, **kw) | {"code": "older"}
     )
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     outdated, seconds = timed(site, "plan", {SPARE: NEVER})
     assert outdated.problems == current.problems and "does not respond" in current.problems[0]
     assert once < seconds < once + 10
@@ -235,12 +231,11 @@ def test_a_minion_that_answers_after_the_sync_of_others_is_planned(site_with, mo
         if minions:
             world.lag[SPARE] = 2  # later than the others
             older.clear()
-            monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
+            simulated_world._ANSWERS.clear()
 
     monkeypatch.setattr(world, "sync", sync)
     monkeypatch.setattr(
         Minion, "kvmha_observe__plan", lambda *node, **kw: answer(*node, **kw) | older
     )
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", {})
     outcome = site.type("plan", world)
     assert not older and (outcome.status, outcome.problems) == (0, [])
