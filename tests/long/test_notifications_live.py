@@ -153,7 +153,7 @@ def test_lost_storage_is_one_message_before_its_host_is_fenced(story, servers):
     assert "fs-vmstore" in ended(story, servers, "storage_lost")
 
 
-@pytest.mark.disrupts(hosts=2)
+@pytest.mark.disrupts(hosts=4, vms=["web1"])  # both are fenced when quorum returns
 def test_lost_quorum_is_one_message_from_the_last_host(story, servers):
     last, *others = (node.name for node in story.nodes)
     try:
