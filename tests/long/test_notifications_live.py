@@ -68,15 +68,14 @@ def heard(servers: Receivers, *kinds: str) -> dict[str, list[str]]:
     return sentences
 
 
-def ended(story: Story, servers: Receivers, kind: str) -> str:
-    """Wait for the one message about the end of a problem of ``kind``."""
+def ended(story: Story, servers: Receivers, kind: str) -> list[str]:
+    """Wait for a message about the end of a problem of ``kind``; return all of them."""
 
     def ends() -> list[str]:
         return [item["sentence"] for item in servers.got("webhook") if item["resolves"] == kind]
 
     story.until(lambda: bool(ends()))
-    (sentence,) = ends()
-    return sentence
+    return ends()
 
 
 def a_running_vm(story: Story) -> tuple[str, str]:
@@ -133,7 +132,8 @@ def test_a_killed_qemu_is_one_message_that_waits_for_the_servers(story, servers)
     story.until(lambda: any(story.everywhere(refused).values()))
     (servers.folder / "down").unlink()
     (failure,) = heard(servers, "vm_failed")["vm_failed"]
-    assert ended(story, servers, "vm_failed").startswith(f"VM {vm} runs again on ")
+    (end,) = ended(story, servers, "vm_failed")
+    assert end.startswith(f"VM {vm} runs again on ")
     assert failure.startswith(f"A VM has failed: {vm} on {host} (monitor: ")
     story.until(lambda: story.host_of(vm) is not None)
     story.nodes[0].run(f"crm_resource --cleanup --resource vm-{vm}")
@@ -150,7 +150,8 @@ def test_lost_storage_is_one_message_before_its_host_is_fenced(story, servers):
         recover(story)
     assert sentences["storage_lost"] == [f"Storage fs-vmstore is unreachable from {host}."]
     assert len(sentences["fencing"]) == 1
-    assert "fs-vmstore" in ended(story, servers, "storage_lost")
+    (end,) = ended(story, servers, "storage_lost")
+    assert "fs-vmstore" in end
 
 
 @pytest.mark.disrupts(hosts=4, vms=["web1"])  # both are fenced when quorum returns
@@ -163,4 +164,5 @@ def test_lost_quorum_is_one_message_from_the_last_host(story, servers):
     finally:
         recover(story)
     assert sentences["quorum_lost"] == [f"Quorum is lost on {last} without {', '.join(others)}."]
-    assert ended(story, servers, "quorum_lost") == f"Host {last} has quorum again."
+    # The fencing of both may cost the quorum once more.
+    assert set(ended(story, servers, "quorum_lost")) == {f"Host {last} has quorum again."}
