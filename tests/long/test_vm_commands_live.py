@@ -14,7 +14,7 @@ pytestmark = pytest.mark.lab
 HOLD_MIGRATIONS = """
 cat >/usr/local/bin/virsh <<'END' && chmod 755 /usr/local/bin/virsh
 #!/bin/sh
-case " $* " in *" migrate "*) while [ -e "$0" ]; do sleep 1; done ;; esac
+case " $* " in *" --help "*) ;; *" migrate "*) while [ -e "$0" ]; do sleep 1; done ;; esac
 exec /usr/bin/virsh "$@"
 END
 """
