@@ -147,7 +147,9 @@ def test_a_vm_that_dies_on_arrival_is_restarted_at_once(story):
     finally:
         target.run(f"mv {agent}.whole {agent}")
     assert "db1 was restarted" in said
-    assert "QEMU of db1 has ended since it arrived" in target.run("crm_mon -1").stdout
+    # Pacemaker keeps the exit reason of every action but a migration.
+    journal = target.run("journalctl -t kvmha-agent -o cat").stdout
+    assert "QEMU of db1 has ended since it arrived" in journal
     story.until(lambda: starts(story, "db1") == before + 1)
 
 
