@@ -211,8 +211,10 @@ class Nodes:
             return {minion: seconds[shorter.get(node)] for minion, node in names.items()}
 
         def tell(line: str) -> None:
-            if function in ("kvmha_job.act", "kvmha_job.task"):  # a deployment hears its states
+            if function in ("kvmha_job.act", "kvmha_job.task"):
                 self.master.progress(line)
+            else:  # a deployment shows the lines of its states on a terminal alone
+                awaited.last_told = line
 
         marks = lock.mark_at_work(self.master, names) if function.startswith(AT_WORK) else {}
         awaited = waiting.Awaited(names)

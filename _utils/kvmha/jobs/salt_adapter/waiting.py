@@ -43,11 +43,15 @@ class Awaited:
 
     names: Mapping[str, str]
     minions: Collection[str] = ()
+    last_told: str = ""  # a node's latest word on its work, unless that was printed
 
     def text(self) -> str:
         """Return that for a progress line."""
         nodes = ", ".join(self.names[minion] for minion in self.minions)
-        return f"no result from {nodes} yet" if nodes else "the Salt master publishes a job"
+        if not nodes:
+            return "the Salt master publishes a job"
+        heard = f"; last heard from {self.last_told}" if self.last_told else ""
+        return f"no result from {nodes} yet{heard}"
 
 
 def collect(
