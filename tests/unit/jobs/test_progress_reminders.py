@@ -21,5 +21,8 @@ def test_silence_is_broken_unless_the_user_asked_for_the_wait(monkeypatch):
     with progress.reminders(is_quiet=False):
         progress.say("packages: installing", 0)
         until_printed("still at: packages: installing")
-        with progress.awaiting(Awaited({"h1.example": "h1"}, ["h1.example"]).text):
-            until_printed("still waiting: no result from h1 yet")
+        awaited = Awaited({"h1.example": "h1"}, ["h1.example"])
+        with progress.awaiting(awaited.text):
+            until_printed("still waiting: no result from h1 yet\n")
+            awaited.last_told = "h1.example: db1 is migrating"
+            until_printed("h1 yet; last heard from h1.example: db1 is migrating")
