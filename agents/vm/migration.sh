@@ -238,12 +238,20 @@ depends_on_a_migration() {
         $MEMBERS/${VALUES}[substring-after(@name, '$KEEP') = ($partners)][@value != '$ARRIVING']"
 }
 
+# The deletion of old migrations causes an election, in which each host reports only its last action
+# and its last failure. Without the start in between, Pacemaker takes that failure for a new one.
+would_revive_a_failure() {
+    local failures="$HERE/$HISTORY/*[contains(@id, '_last_failure_0')][@rc-code != 0]"
+    failures+=" | $MEMBERS/$HISTORY/*[@operation='migrate_from'][@call-id > 0][@rc-code != 0]"
+    cib_match "($failures)[$(old_migrations)]"
+}
+
 # If Pacemaker plans again before migrate_from and chooses another host, it restarts the VM. The pin
 # is set only where that may happen, since it interrupts Pacemaker's other work.
 secure_arrival() { # the `scheduler_inputs` before the migration
     [[ $(cib_match "$forgotten") == no ]] || return
     if [[ $1 && $(would_complete) == yes && $(scheduler_inputs) == "$1" ]]; then return 0; fi
-    [[ $(depends_on_a_migration) == no ]] || return
+    [[ $(depends_on_a_migration) == no && $(would_revive_a_failure) == no ]] || return
     enter pinning "to $target, since Pacemaker may plan again"
     pin "$target" $ARRIVING || return
     forget_old_migrations || return

@@ -54,13 +54,17 @@ never_left() {
     [[ $state_before != *canceled* && $(domain_state) == "$state_before" ]]
 }
 
+old_migrations() { # as XPath
+    local halves="*[@operation='migrate_to' or @operation='migrate_from'][@call-id > 0]"
+    echo "$MEMBERS/$HISTORY/${halves}[@call-id < ../*[@interval=0]/@call-id]"
+}
+
 # Pacemaker would pair the halves of earlier migrations with this one, or miss one after a refresh.
 # Their deletion causes an election, and a new DC could repeat a start on a second host: so this
 # waits for all starts, and fails if they outlast the action. $1 is the reason of a failure.
 forget_old_migrations() {
-    local halves="*[@operation='migrate_to' or @operation='migrate_from'][@call-id > 0]"
-    local old="$MEMBERS/$HISTORY/${halves}[@call-id < ../*[@interval=0]/@call-id]"
-    local starts="$MEMBERS/lrm/*/*/*[@operation='start'][$IS_PENDING]"
+    local old starts="$MEMBERS/lrm/*/*/*[@operation='start'][$IS_PENDING]"
+    old=$(old_migrations)
     if [[ $(cib_match "$old") == no ]]; then return 0; fi
     # If this host is fenced meanwhile, only the pin shows where the VM may run. The pin also keeps
     # Pacemaker from beginning further starts.

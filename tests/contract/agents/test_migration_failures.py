@@ -203,6 +203,32 @@ def test_a_new_choice_of_pacemaker_does_not_restart_a_migrating_vm(site):
     site.db1.went_through("migrating pinning arrived")
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("crashed", ["on arrival", "later"])
+def test_nor_does_it_restart_one_that_has_failed_on_its_source_before(site, crashed):
+    if crashed == "on arrival":
+        move = held_move(site, "migrate_from")
+        site.db1.until_begun("migrate_from")
+        site.db1.crash()
+        site.db1.release("migrate_from")
+        with pytest.raises(KvmhaError, match="db1 was restarted"):
+            move.result()
+    else:
+        site.move("db1", "ha-host2")
+        site.move("db1", "ha-host1")
+        site.db1.crash()
+        until(site.db1.starts, "db1 is not restarted")
+    source = "ha-host2" if crashed == "on arrival" else "ha-host1"
+    site.until_protected("db1", source)
+    site.db1.hold("migrate_to")
+    site.run(BY_HAND.replace("ha-host2", "ha-host3"))
+    site.until_shown("migrating")
+    site.run("crm_resource -r vm-db1 --clear")
+    site.db1.release("migrate_to")
+    site.until_protected("db1", "ha-host3")
+    assert (site.db1.starts(), site.leftovers()) == ([source], [])
+
+
 @pytest.mark.parametrize("then", ["online", *map(slow, ("move", "stop", "crash", "host dies"))])
 def test_a_vm_that_cannot_leave_a_standby_by_hand_runs_on(site, then):
     site.db1.fail("migrate_to")

@@ -36,7 +36,7 @@ def printed(script, tmp_path):
     [
         ("[[ $(runs_elsewhere) == no ]]", 2),
         ("[[ $(must_leave) == no ]]", 2),
-        ("secure_arrival changed", 2),
+        ("secure_arrival changed", 3),
         ("probe_on b", 1),
     ],
 )
