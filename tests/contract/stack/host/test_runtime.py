@@ -82,7 +82,7 @@ def standin_bundle(folder):
     files.link(sysconfig.get_path("stdlib"), folder / "home/lib" / VERSIONED)
     wrapper = f'#!/bin/sh\nexport PYTHONHOME={folder}/home\nexec {original} "$@"\n'
     files.write(folder / "bin/python", wrapper, mode=0o755)
-    assert "PYTHONHOME" in Runner().run([str(original), "-c", ""], ok=(1,)).stderr
+    assert "encodings" in Runner().run([str(original), "-c", ""], ok=(1,)).stderr
     return str(original)
 
 
