@@ -17,6 +17,8 @@ from kvmha.stack.vms.domain.desired_disks import SEED
 from kvmha.stack.vms.domain.desired_hardware import is_foreign
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.hardware import I440FX, family_of, recorded
+from kvmha.stack.vms.domain.merge import owned
+from kvmha.stack.vms.domain.overlays import target_of
 
 ALIAS = "ua-cdrom"  # also QEMU's name for the drive, which agents/vm/cdrom.sh uses
 DRIVE = f"devices/disk[alias/@name='{ALIAS}']"
@@ -58,6 +60,13 @@ def add_drive(root: Element, vm: Vm, stored: Element | None) -> None:
         for system in root.iterfind("os"):
             for device in BOOT_ORDER:
                 domain.add(system, "boot", dev=device)
+
+
+def restore_formats(stored: Element) -> None:
+    """Give the pillar's CD drives their format back: libvirt 11 leaves it out of an empty one."""
+    for driver in select(stored, "devices/disk[@device='cdrom']/driver[not(@type)]"):
+        if f"disk[{target_of(driver.getparent())}].driver@type" in owned(stored):
+            driver.set("type", "raw")
 
 
 def emptied(stored: Element) -> Element:

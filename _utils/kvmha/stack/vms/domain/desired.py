@@ -41,7 +41,6 @@ from kvmha.stack.vms.format_image import Image
 
 QEMU_LOGS = "/var/log/libvirt/qemu"
 _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")
-_parse = recent_per_look(domain.parse)
 
 
 @immutable
@@ -312,6 +311,13 @@ def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Ch
 def parse_stored(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
     """Return the root of ``text``, the stored XML of ``vm``. The caller must not modify it."""
     return _parse(text, where=xml_path(spec, vm))
+
+
+@recent_per_look
+def _parse(text: str, *, where: str) -> domain.Element:
+    root = domain.parse(text, where=where)
+    cdrom.restore_formats(root)
+    return root
 
 
 def _describe_disk(vm: Vm, disk: Disk) -> str:

@@ -12,7 +12,7 @@ from kvmha.stack.vm_backup import desired_domain
 from kvmha.stack.vms import places
 from kvmha.stack.vms.cdrom import desired as cdrom
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain.desired import Observed, build, complete
+from kvmha.stack.vms.domain.desired import Observed, build, complete, desired_xml
 from kvmha.stack.vms.domain.desired_disks import FINISHED, Block, ObservedDisks
 from kvmha.stack.vms.domain.live import live
 from kvmha.stack.vms.install import by_hand
@@ -42,6 +42,12 @@ def deploy(spec_of):
 
 def medium(root):
     return cdrom.medium_in(cdrom.drive_of(root))
+
+
+def test_an_empty_drive_whose_format_libvirt_has_left_out_is_no_drift(deploy, spec_of):
+    root = deploy(deploy(cdrom=ONE))
+    del cdrom.drive_of(root).find("driver").attrib["type"]
+    assert desired_xml(*spec_of(), Observed("ocfs2", True, domain.render(root))) is None
 
 
 def test_an_existing_vm_gets_a_drive_only_by_the_key_and_then_keeps_it(deploy, spec_of):
