@@ -23,7 +23,10 @@ def of_directory(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for node, state in status.snapshot.each(VmBackups).items():
         if state.backups_error and spec.vm_backups.directory:
             text = f"cannot write backups: {short(state.backups_error, 300)}"
-            hint = "mount the NAS there, writable for root; backups go on within five minutes"
+            hint = (
+                "mount the NAS, and create that directory on it, writable for root; "
+                "backups go on within five minutes"
+            )
             yield Problem(node, text, hint, "BACKUP_DIRECTORY_UNUSABLE")
 
 

@@ -37,7 +37,8 @@ def folder_of(cluster: ClusterSpec, vm: str) -> Path:
         raise KvmhaError("the pillar names no directory for backups of VMs", hint=hint)
     # Unlike stat, opening a folder triggers its automount, and shows what other NFS clients added.
     if not entries(Path(directory)) and not Path(directory).is_dir():
-        raise KvmhaError(f"{directory} does not exist", hint="mount it on all nodes")
+        hint = "mount the NAS on all nodes, and then create this directory on it"
+        raise KvmhaError(f"{directory} does not exist", hint=hint)
     folder = files.LinkFree(
         Path(directory).resolve(), cluster.cluster.first_name, cluster.first_name_of(vm)
     )
