@@ -14,6 +14,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.cluster.acceptance import checks
 from kvmha.operations.cluster.acceptance.record import FILE
 from kvmha.stack.pillar.acceptance_vm import NAME
@@ -70,7 +71,9 @@ def test_a_sound_cluster_passes_each_check_of_the_preview(site_with):
     site = site_with(WITH_NAS | TWO_LINKS)
     before, world = lasting(site), site.world()
     preview = Plan.from_dict(site.type(f"{ALL} test=True", world).answer)
-    assert not site.type("acceptance_test allow=resource_restart", world).answer.get("checks")
+    unconfirmed = site.type("acceptance_test allow=resource_restart", world)
+    assert "which fences hosts" in unconfirmed.problems[0]
+    assert "fences" not in site.type("acceptance_test", world).problems[0]
     assert not world.steps
     assert all(any(vm in line for line in preview.impact) for vm in ("web1", "db1"))
 
@@ -84,6 +87,8 @@ def test_a_sound_cluster_passes_each_check_of_the_preview(site_with):
     assert set(moves[:7]) == set(itertools.permutations(HOSTS, 2))
     assert check(outcome, "fencing-ha-host2")["downtimes"] == {NAME: 60}
     assert check(outcome, "lose_san")["downtimes"][NAME] > 0
+    assert re.search(rf"{NAME} ran on \S+ after \d+ s", check(outcome, "lose_san")["detail"])
+    assert "ha-host" not in Path(outcome.answer["anonymous_page"]).read_text()
     assert lasting(site) == before
     page = Path(outcome.answer["page"]).read_text()
     assert all(text in page for text in ("3.0.0", "enforcing; no denial", "Fencing of ha-host3"))
@@ -140,6 +145,21 @@ def test_a_password_in_an_error_reaches_no_result(site_with):
     assert "with (secret)," in check(outcome, "fencing-ha-host1")["error"]
     texts = [path.read_text() for path in (site.folder / FILE, Path(outcome.answer["page"]))]
     assert "hunter2" not in "".join(texts)
+
+
+def test_a_failure_is_printed_with_its_reason_at_once(site_with, monkeypatch):
+    site, printed = site_with(), []
+    site.cluster.hosts["ha-host1"].cannot_be_fenced = True
+    monkeypatch.setattr(Master, "progress", lambda _, text, *_jid: printed.append(text))
+    reason = check(site.type(ALL), "fencing-ha-host1")["error"].splitlines()[0]
+    assert f"  failed: {reason}" in printed
+
+
+def test_a_long_plan_is_cut_short_and_says_so(site_with, changed, monkeypatch):
+    site = site_with()
+    site.document = changed(site.document, {"vms[0].state": "absent"})
+    monkeypatch.setattr(checks, "_SHOWN", 0)
+    assert re.search(r"and \d+ more", site.type(f"{ALL} test=True").problems[0])
 
 
 def test_a_pending_change_is_not_deployed(site_with, changed):
@@ -228,6 +248,7 @@ def test_after_a_kill_nothing_has_passed_that_did_not_run(site_with):
     (page,) = site.home.glob("cache/kvmha/acceptance/alpha/*Z.html")
     assert "Unfinished: 4 passed, 6 skipped, 2 not run." in page.read_text()
     assert site.type("plan").answer["changes"] == 0
+    assert "repeat salt-run kvmha.acceptance_test" in str(site.type("status").answer)
     preview = Plan.from_dict(site.type(f"{HARMLESS} test=True").answer).text()
     assert f"delete its VM {NAME}" in preview
     assert "check:migration" not in preview

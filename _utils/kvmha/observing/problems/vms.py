@@ -12,6 +12,7 @@ from kvmha.observing.facts.aspects import Adoption, Catalogues, Hypervisor, Rest
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import capacity, pinned
 from kvmha.observing.problems.status import Place, Status
+from kvmha.stack.pillar import acceptance_vm
 from kvmha.stack.resources.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
 from kvmha.stack.vms.domain.disk_differences import BEFORE_RESTART
 from kvmha.stack.vms.snapshots import listing
@@ -202,7 +203,8 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 page = "adopt-cluster.md#adopted-vms"
             elif snapshot.active_on(resource):
                 page = "changes.md#remove-a-vm"
-            yield Problem("", text, f"docs/how-to/{page}", code="VM_UNLISTED")
+            hint = acceptance_vm.REMOVAL if vm == acceptance_vm.NAME else f"docs/how-to/{page}"
+            yield Problem("", text, hint, code="VM_UNLISTED")
 
 
 def restarts_pending(status: Status, on_other_disks: Collection[str] = ()) -> Iterator[Problem]:

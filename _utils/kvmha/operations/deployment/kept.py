@@ -7,11 +7,13 @@ from collections.abc import Iterable
 from kvmha.core import printable
 from kvmha.core.address import CONSTRAINT, PRIMITIVE, Address
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
+from kvmha.stack.pillar import acceptance_vm
 
 _MOST = 8  # names in a line
 _RESOURCES = (PRIMITIVE, "cib:group", "cib:clone", "cib:master", "cib:bundle")
 _HINTS = {
     "VMs": "to remove one: vms: [{{name: {name}, state: absent}}]",
+    "the acceptance test's VM": acceptance_vm.REMOVAL,
     "folders without a VM": "a VM of the same name reuses the disks; to delete them: salt-run"
     " kvmha.delete_disks {last} test=True",
     **dict.fromkeys(
@@ -34,6 +36,8 @@ def lines(addresses: Iterable[str]) -> list[str]:
             kinds["folders without a VM"].append(at.name)
         elif at.key or at.kind not in (*_RESOURCES, CONSTRAINT):
             kinds[f"{'Pacemaker' if at.system == 'cib' else 'corosync.conf'} settings"].append(path)
+        elif at.name == vm_resource(acceptance_vm.NAME):
+            kinds["the acceptance test's VM"].append(acceptance_vm.NAME)
         elif at.kind == PRIMITIVE and is_vm_resource(at.name):
             kinds["VMs"].append(vm_name_of(at.name))
         else:

@@ -136,7 +136,7 @@ def mismatch(snapshot: Snapshot, down: Collection[str]) -> str:
     if silent:
         text += f"; silent: {', '.join(silent)}"
     if down:
-        text += f"; down: {', '.join(sorted(down))}"
+        text += f"; went down: {', '.join(sorted(down))}"
     if pending := unclean(snapshot):
         text += f"; unclean: {', '.join(sorted(pending))}"
     return text

@@ -12,6 +12,7 @@ from kvmha.model.storage import Filesystem
 
 NAME = "kvmha-acceptance"
 DISK = "disk0.raw"
+REMOVAL = "its test removes it; after an interruption, repeat salt-run kvmha.acceptance_test"
 
 
 def home(spec: ClusterSpec) -> Filesystem | None:

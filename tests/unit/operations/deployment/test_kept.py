@@ -39,6 +39,12 @@ def test_a_line_for_each_kind_names_them_and_what_to_do(example, changed):
     ]
 
 
+def test_the_vm_of_an_interrupted_acceptance_test_is_left_to_that_test():
+    (line,) = kept.lines(["cib:primitive/vm-kvmha-acceptance"])
+    assert "repeat salt-run kvmha.acceptance_test" in line
+    assert "state: absent" not in line  # the test refuses a pillar that has this name
+
+
 def test_nothing_is_told_where_the_pillar_says_keep_or_remove(example, changed):
     for unmanaged in ("keep", "remove"):
         assert beside(example("ap_db"), changed(example("ap_db"), {"unmanaged": unmanaged})) == ()

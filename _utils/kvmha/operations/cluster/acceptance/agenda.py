@@ -39,6 +39,7 @@ class Check:
     plan: Plan = field(default_factory=Plan)
     skip: str = ""
     is_basic: bool = True
+    fences: bool = False
 
 
 def agenda(job: Job, trial: Trial, allowed: Allowance) -> list[Check]:
@@ -113,12 +114,12 @@ def _with_vm(job: Job) -> Iterator[Check]:
     for node in (it.name for it in spec.nodes):
         todo = _fault(job, f"fencing-{node}", f"fence {node}: it loses power and reboots")
         act = partial(checks.fence, node=node)
-        yield Check(f"fencing-{node}", f"Fencing of {node}", act, todo, alone)
+        yield Check(f"fencing-{node}", f"Fencing of {node}", act, todo, alone, fences=True)
     for name, title in _DRILLS.items():
         faults = ", ".join(it.fault for it in scenarios.all_of(spec)[name].steps if it.fault)
         todo = _fault(job, name, f"run the drill with {faults}, which may fence a host")
         why = alone or _lacking(spec, name) or _stopped(job)
-        yield Check(name, title, partial(checks.drill, name=name), todo, why)
+        yield Check(name, title, partial(checks.drill, name=name), todo, why, fences=True)
 
 
 def _fault(job: Job, name: str, text: str) -> Plan:

@@ -23,6 +23,7 @@ from kvmha.operations.cluster.acceptance import on_node
 from kvmha.operations.cluster.acceptance.record import FILE, Record
 from kvmha.operations.deployment import system_failover, system_plan
 from kvmha.operations.drills import on_master as drills
+from kvmha.operations.drills import scenarios
 from kvmha.operations.drills.record import WRONG
 from kvmha.operations.host.maintenance import on_master as maintenance
 from kvmha.operations.vm.backup import on_master as backups
@@ -83,6 +84,8 @@ def plan_problems(master: Master) -> list[str]:
     ]
     if plan["changes"]:
         lines += plan["changed"][:_SHOWN]
+        if more := plan["changed"][_SHOWN:]:
+            lines.append(f"and {len(more)} more")
         hint = "salt-run kvmha.plan, then salt-run kvmha.deploy"
         lines.append(f"the plan is not empty, and the test deploys nothing (hint: {hint})")
     return lines
@@ -206,9 +209,12 @@ def drill(trial: Trial, name: str) -> Found:
     downtimes = {it["name"]: it["seconds"] for it in record["absences"] if it["seconds"]}
     lines = [why for step in record["steps"] if step["verdict"] in WRONG for why in step["why"]]
     lines = [f"the drill has the verdict {record['verdict']}", *lines, *record["problems"]]
-    is_well = record["verdict"] == "passed" and record["healed"]
-    detail = f"salt-run kvmha.report drill={record['id']}"
-    return Found(detail, downtimes, "" if is_well else "\n".join(lines))
+    report = f"salt-run kvmha.report drill={record['id']}"
+    if record["verdict"] != "passed" or not record["healed"]:
+        return Found(report, downtimes, "\n".join(lines))
+    steps = zip(scenarios.all_of(trial.cluster)[name].steps, record["steps"], strict=False)
+    seen = "; ".join(why for step, done in steps if step.fault for why in done["why"])
+    return Found(f"after the fault: {seen}; see {report}", downtimes)
 
 
 def least_used(job: Job) -> str:

@@ -76,6 +76,7 @@ def _work(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[st
         listed = agenda(job, trial, allowed)
     due = [it for it in listed if is_due(it, trial.record)]
     todo = Plan.joined([left, *(it.plan for it in due)])
+    is_fencing = any(it.fences for it in due)
 
     def act() -> Plan:
         with attendant.present(attendant.Attendant()):  # the user has agreed to the whole
@@ -85,7 +86,7 @@ def _work(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[st
     return Work(
         [Step(replace(todo, impact=tuple(dict.fromkeys(todo.impact))), act)],
         confirm=job.cluster.cluster.name,
-        effect="runs the acceptance test",
+        effect=f"runs the acceptance test{', which fences hosts' if is_fencing else ''}",
         notes=[_why_not(it, trial.record) for it in listed if it not in due],
     )
 
@@ -185,7 +186,7 @@ def _run(trial: Trial, check: Check) -> Result:
     if received or not found:  # a signal can look like a failure, after which the test would go on
         raise KvmhaError("interrupted by a signal")
     verdict, error_text = FAILED if found.error else PASSED, _without_secrets(master, found.error)
-    master.progress(f"  {verdict}")
+    master.progress(": ".join([f"  {verdict}", *error_text[:_LONGEST].splitlines()[:1]]))
     return Result(
         check.name,
         check.title,

@@ -33,7 +33,7 @@ _PAGE = (
 {% for line in check.errors %}<li>{{ line }}</li>{% endfor %}</ul>{% endif %}</article>
 {% endfor %}</section>
 <section id="downtimes"><h2>Downtimes</h2><div class="card">
-{% if downtimes %}{{ table("Until the VM ran again, without the boot of its guest",
+{% if downtimes %}{{ table("While the VM ran on no host, without the boot of its guest",
 ("Check", "VM or address", "Seconds"), downtimes, "stacked", (2,)) }}
 {% else %}<p>No downtime was measured.</p>{% endif %}</div></section>
 <section id="selinux"><h2>SELinux</h2><div class="card">
