@@ -26,7 +26,7 @@ storage_has_stalled() {
 
 # While DLM recovers, and during announced network work with its last outage.
 locks_may_stall() {
-    local end file status aftermath=480 # seconds: the long token timeout, and DLM's reconnection
+    local end file status aftermath=480 # seconds: the long consensus timeout, and DLM's reconnection
     if read -r end < "$run/network-work" && is_before $((end + aftermath)); then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 from collections.abc import Callable
 from functools import partial
@@ -441,20 +442,25 @@ def about(host: Host, agent: str) -> None:
 
 @scenario()
 def network_work(host: Host) -> None:
-    normal = {"totem.token": "3000"}
-    keys = dict(normal)
-    derived = {"token": 3650, "hold": 685, "token_retransmit": 869, "consensus": 4380}
+    """The cluster has no SBD: the contract test has the guard."""
+    normal = {"totem.consensus": "4000"}
+    keys, tokens = dict(normal), itertools.count()
 
     def cmapctl(call: Call) -> Answer:
         if key := call.option("-s"):
             keys[key] = call.args[-1]
         elif key := call.option("-d"):
             del keys[key]
-        shown = keys | {f"runtime.config.totem.{name}": it for name, it in derived.items()}
+        shown = keys | {"runtime.config.totem.consensus": keys.get("totem.consensus", "3600")}
+        if call.option("-m"):
+            shown = {"stats.srp.orf_token_rx": str(next(tokens)), "stats.srp.memb_join_tx": "2"}
+        elif not key and "totem." not in call.args:
+            return Answer("", 1)
         return Answer("" if key else "".join(f"{k} (u32) = {it}\n" for k, it in shown.items()))
 
     no_corosync = Answer("", 1, "Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n")
     host.machine.stand_in("corosync-cmapctl", cmapctl, no_corosync)
+    host.machine.stand_in("stonith_admin", Answer("<fence_history/>\n"))
     write(f"{state.RUN}/network-work", f"{host.machine.now + 2:.0f}\n")
     host.begin_fault()
     pid = host.launch("kvmha-network-work", "hold", "8000")

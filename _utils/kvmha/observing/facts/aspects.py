@@ -338,7 +338,7 @@ class CorosyncSettings:
     expected_votes: int
     two_node: bool
     two_node_in_file: bool
-    network_work: bool = False  # is announced; ``token`` is the one that returns afterwards
+    network_work: bool = False  # is announced, and the consensus timeout is long
 
 
 @immutable

@@ -41,10 +41,10 @@ def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 def _network_work(snapshot: Snapshot) -> Iterator[Problem]:
     running = {node: it.corosync_settings for node, it in snapshot.each(Settings).items()}
     if any(it and it.network_work for it in running.values()):
-        text = "network work is announced or has just ended, so a failover is slow"
+        text = "network work is announced, so a failover is slow"
         if lacking := ", ".join(node for node, it in running.items() if it and not it.network_work):
             text += f"; not protected: {lacking}"
-        hint = "this note stays for three minutes after: salt-run kvmha.network_work end=True"
+        hint = "when the work is done: salt-run kvmha.network_work end=True"
         yield Problem("", text, hint, "NETWORK_WORK")
 
 

@@ -35,7 +35,7 @@ def of_corosync(running: dict[str, str], in_file: dict[str, str]) -> CorosyncSet
     if not running:
         return None
     return CorosyncSettings(
-        int(corosync_cmap.without_network_work(running).get("totem.token", 0)),
+        int(running.get("totem.token", 0)),
         int(running.get("runtime.votequorum.ev_barrier", 0)),
         running.get("runtime.votequorum.two_node") == "1",
         in_file.get("two_node") == "1",

@@ -1512,12 +1512,26 @@ lacks_address() { # of every link. If that is unknown, as with a host name, coro
     [[ $addresses ]]
 }
 
+# After a crash during announced network work, the others wait long before they fence this host.
+# If it joined meanwhile, they would reset it a second time.
+is_awaited() {
+    local seconds
+    read -r seconds 2> /dev/null < "$root$AWAITED" || return
+    if [[ $seconds =~ ^[1-9][0-9]*$ ]] && is_before "$seconds"; then return 0; fi
+    remove_files "$root$AWAITED"
+    return 1
+}
+
 # A data disk that is absent or fails holds nothing up: other VMs can run, and the host's vote
 # counts. On one that hangs, a start could not be undone, and Pacemaker would fence the host.
 find_obstacle() { # sets `obstacle`
     local disk readable=0 missing=() hanging=()
     obstacle=''
     if [[ $(is_active corosync) == yes ]]; then return; fi
+    if is_awaited; then
+        obstacle="this host's fencing, which announced network work delays"
+        return
+    fi
     if lacks_address; then
         obstacle="this host's address in the cluster network"
         return
@@ -1688,40 +1702,117 @@ exit 0
 """
 
 SOURCES["kvmha-network-work"] = r"""#!/bin/bash
-# Usage: kvmha-network-work hold MILLISECONDS
-# Keeps the token timeout of the running corosync that long until the uptime in the file
+# Usage: kvmha-network-work hold MILLISECONDS [SBD_DISK...]
+# Keeps the consensus timeout of the running corosync that long until the uptime in the file
 # /run/kvmha/network-work, then restores it and exits. To end it early, delete that file.
-# The normal values are kept in corosync's own map, where a reload deletes them with all our changes.
+# All state is in corosync's map and sbd's processes, so a restart continues. See ADR 88.
 source prelude.sh
-readonly long_token=$2
-readonly NORMAL=totem.kvmha_normal # KEY=VALUE ..., without a value where corosync derives it
-# These must not grow with the token: the hosts do not change it at the same moment, and a lost
-# token is to be sent again as soon as the network is back.
-readonly DERIVED=(hold token_retransmit consensus)
-declare -A map
+readonly long_timeout=$2 disks=("${@:3}")
+readonly NORMAL=totem.kvmha_normal # consensus=VALUE, without a value where corosync derives it
+readonly PATIENCE=3                # seconds for a read of a disk, as in sbd
+declare -A map readers
 
-read_map() {
+# -- corosync ------------------------------------------------------------------------------------
+
+read_map() { # arguments of corosync-cmapctl; adds the keys to `map`
     local line output
-    map=()
-    capture call corosync-cmapctl totem. runtime.config.totem. || return
+    capture call corosync-cmapctl "$@" || return
     local IFS=$'\n'
     for line in $output; do
         if [[ $line =~ ^([^ ]+)\ \([a-z0-9]+\)\ =\ (.*) ]]; then
             map[${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
         fi
     done
-    [[ ${map[runtime.config.totem.token]} ]]
 }
 
-set_totem() { # key, milliseconds or nothing
-    if [[ ${map[totem.$1]} == "$2" ]]; then
-        return 0
-    elif [[ $2 ]]; then
-        call corosync-cmapctl -s "totem.$1" u32 "$2"
-    else
-        call corosync-cmapctl -d "totem.$1"
+read_timeouts() {
+    map=()
+    read_map totem. runtime.config.totem. && [[ ${map[runtime.config.totem.consensus]} ]]
+}
+
+is_long() { [[ ${map[runtime.config.totem.consensus]} == "$long_timeout" ]]; }
+
+lengthen() {
+    if [[ ! ${map[$NORMAL]} ]]; then
+        local normal=${map[totem.consensus]}
+        if is_long; then normal=''; fi # a reload has come between our two writes
+        call corosync-cmapctl -s $NORMAL str "consensus=$normal" || return
+    fi
+    if ! is_long; then call corosync-cmapctl -s totem.consensus u32 "$long_timeout"; fi
+}
+
+shorten() {
+    local normal=${map[$NORMAL]#consensus=}
+    if [[ $normal ]]; then
+        call corosync-cmapctl -s totem.consensus u32 "$normal" || return
+    elif is_long; then
+        call corosync-cmapctl -d totem.consensus || return
+    fi
+    if [[ ${map[$NORMAL]} ]]; then call corosync-cmapctl -d $NORMAL; fi
+}
+
+# Succeeds if the token has come by since the first call for the event $1, and corosync has sent
+# no join message. It sends these throughout a wait for consensus.
+ring_has_run_since() {
+    local prefix=runtime.totem.pg.mrp.srp. # corosync 2
+    read_map $prefix
+    if [[ ! ${map[${prefix}orf_token_rx]} ]]; then
+        prefix=stats.srp.
+        read_map -m stats $prefix || return
+    fi
+    local tokens=${map[${prefix}orf_token_rx]} joins=${map[${prefix}memb_join_tx]}
+    if [[ $1 != "$event" || $joins != "$joins_then" ]]; then
+        event=$1 tokens_then=$tokens joins_then=$joins
+    fi
+    [[ $tokens != "$tokens_then" ]]
+}
+
+# -- SBD -----------------------------------------------------------------------------------------
+
+reads() { [[ $(dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct 2>&1) == '1+0 '* ]]; }
+
+# sbd needs one of two disks, or two of three. A read that hangs cannot be killed, so each disk
+# has one reader at a time.
+disks_are_lost() {
+    local now disk readable=0 asked=()
+    for disk in "${disks[@]}"; do
+        if is_alive "${readers[$disk]}"; then continue; fi
+        reads "$disk" &
+        readers[$disk]=$! asked+=("$disk")
+    done
+    read_uptime
+    for disk in "${asked[@]}"; do
+        while is_alive "${readers[$disk]}" && is_before $((now + PATIENCE)); do pause 0.2; done
+        if ! is_alive "${readers[$disk]}" && wait "${readers[$disk]}"; then ((++readable)); fi
+    done
+    ((2 * readable < ${#disks[@]}))
+}
+
+find_watchers() { # sets `watchers` to sbd's, and `cluster_watcher` to the ID of that for corosync
+    local output
+    capture call pgrep --uid 0 --list-full --full '^sbd: watcher: '
+    if (($? > 1)); then return 1; fi
+    watchers=$output cluster_watcher=''
+    if [[ $watchers =~ ([0-9]+)\ sbd:\ watcher:\ Cluster ]]; then
+        cluster_watcher=${BASH_REMATCH[1]}
     fi
 }
+
+# Without its disks, sbd feeds the watchdog while the host reports quorum, and a waiting host does.
+# With its watcher of corosync stopped, sbd needs the disks, whatever becomes of this program.
+arm_guard() {
+    find_watchers || return
+    if [[ ! $watchers && ${#disks[@]} == 0 ]]; then return 0; fi # the cluster has no SBD
+    if [[ $watchers != *' - slot: '* || ! $cluster_watcher ]]; then return 1; fi
+    kill -STOP "$cluster_watcher"
+}
+
+release_guard() {
+    find_watchers || return
+    if [[ $cluster_watcher ]]; then kill -CONT "$cluster_watcher"; fi
+}
+
+# -- The announcement ----------------------------------------------------------------------------
 
 is_announced() {
     local end
@@ -1729,57 +1820,56 @@ is_announced() {
     [[ $end =~ ^[1-9][0-9]*$ ]] && is_before "$end"
 }
 
-raise_token() {
-    local key normal="token=${map[totem.token]}"
-    if [[ ! ${map[$NORMAL]} ]]; then
-        for key in "${DERIVED[@]}"; do normal+=" $key=${map[totem.$key]}"; done
-        call corosync-cmapctl -s $NORMAL str "$normal" || return
+hold() {
+    event=''
+    lengthen
+    if [[ ! -e $KVMHA_ROOT$AWAITED ]]; then # kvmha-boot reads it after a crash
+        write_file "$KVMHA_ROOT$AWAITED" $((long_timeout / 1000)) && call sync "$KVMHA_ROOT$AWAITED"
     fi
-    for key in "${DERIVED[@]}"; do
-        set_totem "$key" "${map[runtime.config.totem.$key]}" || return
-    done
-    set_totem token "$long_token"
 }
 
-# corosync checks five times per token timeout that it is scheduled, and drops membership messages
-# if the last check is older than half the timeout. So the timeout is halved once per check.
-lower_token() {
-    local now pair token=${map[totem.token]:-0} normal=${map[$NORMAL]%% *}
-    normal=${normal#token=}
-    if is_before "$next_step"; then return; fi
-    if ((token / 2 > ${normal:-1000})); then
-        set_totem token $((token / 2)) || return
-        read_uptime
-        next_step=$((now + token / 5000 + 2))
-        return
-    fi
-    for pair in ${map[$NORMAL]}; do
-        set_totem "${pair%=*}" "${pair#*=}" || return
-    done
-    call corosync-cmapctl -d $NORMAL
+# Succeeds when all is normal. A wait that has begun keeps its length, so the guard stays until
+# corosync is seen not to wait.
+restore() {
+    shorten || return
+    ring_has_run_since shortened || return
+    release_guard || return
+    remove_files "$KVMHA_ROOT$AWAITED"
 }
 
-if [[ $action != hold || ! $long_token =~ ^[1-9][0-9]*$ ]]; then
+suspend() { # reason
+    enter suspended "the timeout is normal, because $1"
+    restore
+}
+
+if [[ $action != hold || ! $long_timeout =~ ^[1-9][0-9]*$ ]]; then
     echo "this program is started by: salt-run kvmha.network_work" >&2
     exit 2
 fi
 lift_deadline
-next_step=0
 while true; do
-    if ! read_map; then
+    if ! read_timeouts; then
         enter waiting "corosync does not respond"
-    elif is_announced; then
-        enter holding "the token timeout is $long_token ms"
-        raise_token
-    elif [[ ${map[$NORMAL]} ]]; then
-        enter lowering "the announcement has ended"
-        lower_token
+    elif ! is_announced; then
+        enter restoring "the announcement has ended"
+        if restore; then break; fi
+    elif [[ $(fencing_is_pending) == yes ]]; then
+        suspend "a host is being fenced, and nobody should wait for it"
+    elif disks_are_lost; then
+        if is_long && ! ring_has_run_since "disks lost"; then
+            enter endangered "the SBD disks are lost; if the network is too, sbd resets this host"
+        else
+            suspend "this host cannot read its SBD disks"
+        fi
+    elif arm_guard; then
+        enter holding "the consensus timeout is $long_timeout ms"
+        hold
     else
-        enter ended "the token timeout is normal"
-        exit 0
+        suspend "sbd does not watch both a disk and corosync"
     fi
-    pause 2
+    pause 1
 done
+enter ended "the consensus timeout is normal"
 """
 
 SOURCES["lvmlockd"] = r"""#!/bin/bash
@@ -1891,6 +1981,7 @@ esac
 SOURCES["names.sh"] = r"""# Generated by scripts/generate from _utils/kvmha/stack/agents/state.py.
 readonly JOURNAL_TAG=kvmha-agent
 readonly RUN=/run/kvmha
+readonly AWAITED=/var/lib/kvmha/awaited
 readonly KEEP=kvmha-keep-
 readonly ARRIVING=arriving
 readonly PROGRESS=kvmha-progress-
@@ -2137,6 +2228,17 @@ simulate() {
 refresh() { within 20 crm_resource --refresh --force --resource "$1" --node "$2" > /dev/null; }
 
 cluster_status() { within 15 crm_mon --output-as=xml --exclude=all --include=nodes,resources; }
+
+fencing_is_pending() { # of any host; prints yes, no or unknown
+    local output
+    if ! capture within 2 stonith_admin --history '*' --output-as=xml; then
+        echo unknown
+    elif [[ $output == *' status="pending"'* ]]; then
+        echo yes
+    else
+        echo no
+    fi
+}
 
 partition_members() { call crm_node --partition; }
 
@@ -4554,7 +4656,7 @@ storage_has_stalled() {
 
 # While DLM recovers, and during announced network work with its last outage.
 locks_may_stall() {
-    local end file status aftermath=480 # seconds: the long token timeout, and DLM's reconnection
+    local end file status aftermath=480 # seconds: the long consensus timeout, and DLM's reconnection
     if read -r end < "$run/network-work" && is_before $((end + aftermath)); then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi

@@ -145,15 +145,8 @@ def is_switching(runner: Runner) -> bool:
 
 
 def refuse_unsafe_reload(runner: Runner) -> None:
-    """Raise Refused while some nodes may have the old key, or a long token timeout.
-
-    Every node takes part in a reload, and derives knet's ping timers from the token before it.
-    """
-    marks = format_cmap.values(_map(runner, SWITCHING, format_cmap.NORMAL))
-    if format_cmap.NORMAL in marks:
-        hint = "salt-run kvmha.network_work end=True, and repeat this three minutes later"
-        raise Refused("corosync is not reloaded during announced network work", hint=hint)
-    if SWITCHING in marks:
+    """Raise Refused while some nodes may have the old key: every node takes part in a reload."""
+    if is_switching(runner):
         raise Refused("a rotation of the corosync key was interrupted", hint=CONTINUE)
 
 

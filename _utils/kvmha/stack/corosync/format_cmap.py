@@ -21,7 +21,7 @@ def values(text: str) -> dict[str, str]:
 
 
 def without_network_work(current: Mapping[str, str]) -> dict[str, str]:
-    """Return ``values`` with the timeouts that return after announced network work."""
+    """Return ``values`` with the timeout that returns after announced network work."""
     pairs = (pair.partition("=") for pair in current.get(NORMAL, "").split())
     normal = {f"totem.{key}": value for key, _, value in pairs} | {NORMAL: ""}
     return {key: value for key, value in {**current, **normal}.items() if normal.get(key) != ""}

@@ -1,44 +1,24 @@
-"""Plans, reloads and the status during announced network work."""
+"""Plans and the status during announced network work."""
 
 from __future__ import annotations
 
-import pytest
-
-from kvmha.core.errors import Refused
-from kvmha.core.runner import Result, Runner
 from kvmha.observing.facts.aspects import Settings
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.settings import unsafe
 from kvmha.observing.readers.settings import of_corosync
-from kvmha.stack.corosync import corosync
 from kvmha.stack.corosync import format_cmap as corosync_cmap
 from kvmha.stack.corosync.format_conf import flatten
 from kvmha.stack.pillar import load
 
 MAP = """\
-totem.consensus (u32) = 1200
-totem.hold (u32) = 180
-totem.kvmha_normal (str) = token=1000 hold= token_retransmit= consensus=
-totem.token (u32) = 360000
-totem.token_retransmit (u32) = 238
+totem.consensus (u32) = 360000
+totem.kvmha_normal (str) = consensus=
+totem.token (u32) = 1000
 """
 
 
 def test_a_plan_sees_the_normal_timeouts():
     assert flatten(corosync_cmap.parse(MAP)) == {"totem.token": "1000"}
-
-
-class StandInCorosync(Runner):
-    """Answers each call with the map."""
-
-    def run(self, argv, **_options):
-        return Result(tuple(argv), 0, MAP, "", 0.0)
-
-
-def test_a_reload_is_refused_before_the_file_is_written(tmp_path):
-    with pytest.raises(Refused, match="network work"):
-        corosync.write_and_reload(StandInCorosync(), "", None, tmp_path / "conf")
-    assert not (tmp_path / "conf").exists()
 
 
 def test_the_status_names_a_host_that_is_not_protected(example):

@@ -12,14 +12,15 @@ from kvmha.core.values import milliseconds
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import Step, Work, run
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.observing.facts.aspects import BASIC
+from kvmha.model.fencing import LOST
+from kvmha.observing.facts.aspects import BASIC, Aspect, SbdDisks
 from kvmha.operations.cluster.network_work import on_node
-from kvmha.operations.cluster.network_work.on_node import LONGEST_OUTAGE, LONGEST_WORK, TOKEN
+from kvmha.operations.cluster.network_work.on_node import CONSENSUS, LONGEST_OUTAGE, LONGEST_WORK
 
 _DEFAULT, _MINUTE = 1800, 60
 _LIMITS = (
     f"each outage may last {LONGEST_OUTAGE // _MINUTE} minutes; a host that dies meanwhile is "
-    f"noticed only after {TOKEN // 1000 // _MINUTE} minutes"
+    f"noticed only after {CONSENSUS // 1000 // _MINUTE} minutes"
 )
 
 
@@ -30,7 +31,8 @@ def apply(
     if end and duration:
         raise KvmhaError("duration: has no meaning with end=True", hint="leave one of them out")
     plan = _end if end else partial(_begin, seconds=_seconds(duration) if duration else 0)
-    return run(master, "network work", plan, confirm=confirm, test=test, needs=BASIC)
+    needs = BASIC if end else BASIC | {Aspect.SBD_DISKS}
+    return run(master, "network work", plan, confirm=confirm, test=test, needs=needs)
 
 
 def _seconds(text: str) -> int:
@@ -57,6 +59,12 @@ def _obstacles(job: Job) -> Iterator[str]:
     for name in _members(job):
         if not job.snapshot.node(name).answered:
             yield f"{name} is a member, but does not respond (hint: restart its Salt minion)"
+    for name, disks in job.snapshot.each(SbdDisks).items():
+        if job.snapshot.is_member(name) and job.cluster.fencing.level(len(disks.slots)) == LOST:
+            yield (
+                f"{name} cannot read the SBD disks {', '.join(disks.unreadable)}, so it must not"
+                " wait for the network (hint: repair its connection to the SAN first)"
+            )
 
 
 def _begin(job: Job, seconds: int) -> Work:
@@ -97,7 +105,7 @@ def _end(job: Job) -> Work:
         job.ask_each(due, on_node.end)
 
     return Work(
-        [Step(_plan(due, "return to the normal token timeout within 3 minutes"), end)],
+        [Step(_plan(due, "return to the normal consensus timeout"), end)],
         confirm=job.cluster.cluster.name,
         effect="lets an outage of the network reset hosts again",
         notes=notes,

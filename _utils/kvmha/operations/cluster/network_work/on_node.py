@@ -1,4 +1,4 @@
-"""A node's part of announced network work: a transient service holds a long token timeout."""
+"""A node's part of announced network work: a transient service lengthens a timeout."""
 
 from __future__ import annotations
 
@@ -9,18 +9,24 @@ from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.agents.scripts import script
-from kvmha.stack.agents.state import RUN
+from kvmha.stack.agents.state import AWAITED, RUN
 from kvmha.stack.corosync import format_cmap as corosync_cmap
 from kvmha.stack.host.host import uptime
 from kvmha.stack.node_calls import NodeContext, acts, looks
 
 LONGEST_OUTAGE, LONGEST_WORK = 300, 8 * 3600  # seconds
-TOKEN = (LONGEST_OUTAGE + 60) * 1000  # the links need time to come up again
+CONSENSUS = (LONGEST_OUTAGE + 60) * 1000  # the links need time to come up again
 UNIT = "kvmha-network-work"
 END = Path(RUN, "network-work")  # holds an uptime
 _PROGRAM = Path(RUN, UNIT)
-# Only the program knows when the token timeout is normal again.
-_PROPERTIES = ("Restart=always", "RestartSec=3", "RestartPreventExitStatus=0", "RefuseManualStop=1")
+_PROPERTIES = (
+    # Only the program knows when the consensus timeout is normal again.
+    "Restart=always",
+    "RestartSec=3",
+    "RestartPreventExitStatus=0",
+    "RefuseManualStop=1",
+    f"ExecStopPost=/bin/rm -f {AWAITED}",  # nobody waits for a host that has shut down
+)
 
 
 @looks
@@ -30,7 +36,7 @@ def seconds_left(here: NodeContext) -> int | None:
     left = int(text) - int(uptime()) if text.isdecimal() else 0
     if left <= 0:
         return None
-    return left if _has_long_token(here.runner) else 0
+    return left if _has_long_timeout(here.runner) else 0
 
 
 @acts
@@ -42,13 +48,14 @@ def begin(here: NodeContext, seconds: int) -> None:
     files.write(_PROGRAM, script(UNIT))
     files.write(END, f"{int(uptime()) + seconds}\n")
     options = ("--collect", f"--unit={UNIT}", *(f"--property={it}" for it in _PROPERTIES))
-    start = ["systemd-run", *options, "/bin/bash", str(_PROGRAM), "hold", str(TOKEN)]
+    arguments = ("hold", str(CONSENSUS), *here.cluster.fencing.disks)
+    start = ["systemd-run", *options, "/bin/bash", str(_PROGRAM), *arguments]
 
     def missing() -> str:
         done = here.runner.run(start, ok=None)  # fails while the service runs, or is just ending
-        if _has_long_token(here.runner):
+        if _has_long_timeout(here.runner):
             return ""
-        return f"corosync has not got the long token timeout: {done.stderr.strip()}"
+        return f"corosync has not got the long consensus timeout: {done.stderr.strip()}"
 
     try:
         eventually(missing, timeout=60, interval=1)
@@ -58,10 +65,10 @@ def begin(here: NodeContext, seconds: int) -> None:
 
 @acts
 def end(_here: NodeContext) -> None:
-    """Have the service restore the token timeout."""
+    """Have the service restore the consensus timeout."""
     files.remove(END)
 
 
-def _has_long_token(runner: Runner) -> bool:
-    text = runner.run(["corosync-cmapctl", "totem.token"], ok=None).stdout
-    return corosync_cmap.values(text).get("totem.token") == str(TOKEN)
+def _has_long_timeout(runner: Runner) -> bool:
+    text = runner.run(["corosync-cmapctl", "totem.consensus"], ok=None).stdout
+    return corosync_cmap.values(text).get("totem.consensus") == str(CONSENSUS)

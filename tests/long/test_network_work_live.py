@@ -1,0 +1,104 @@
+"""Hosts and disks fail during announced network work, on the demo's cluster.
+
+The outage for which the work is announced is in ``tests/long/test_network_loss_live.py``.
+"""
+
+from __future__ import annotations
+
+import time
+from itertools import combinations
+
+import pytest
+
+from kvmha.core.wait import pause
+from kvmha.operations.cluster.network_work.on_node import CONSENSUS, END, UNIT
+from tests.cluster.storage_loss import boots, fail_over, recover, reset_since
+
+pytestmark = pytest.mark.lab
+
+ANNOUNCE = "salt-run kvmha.network_work duration=1h confirm=alpha"
+
+
+def waiting_hosts(story):
+    """Return the hosts that have the long timeout."""
+    timeouts = story.everywhere("corosync-cmapctl -g runtime.config.totem.consensus")
+    return {name for name, text in timeouts.items() if text.endswith(f" {CONSENSUS}")}
+
+
+def end_on(story, names):
+    for name in names:
+        story.lab.node(name).run(f"rm -f {END}")
+    story.until(lambda: not any(story.succeeds(it, f"systemctl is-active {UNIT}") for it in names))
+
+
+@pytest.fixture
+def announced(story):
+    recover(story)
+    story.lab.master.run(ANNOUNCE)
+    names = {node.name for node in story.nodes}
+    assert waiting_hosts(story) == names
+    yield names
+    story.lab.heal()
+    end_on(story, names)
+    recover(story)
+
+
+@pytest.mark.disrupts(hosts=1)
+def test_a_waiting_host_without_disks_resets_before_it_counts_as_fenced(story, announced):
+    """The worst case: the others have their normal timeouts, and its own service hangs."""
+    host = story.host_of("web1")
+    others = announced - {host}
+    end_on(story, others)
+    before = boots(story)
+
+    def lose_everything(_host):
+        story.lab.node(host).run(f"systemctl kill --signal=STOP {UNIT}")
+        assert waiting_hosts(story) == {host}
+        for disk in ("vmstore", "sbd"):
+            story.lab.disk_hang(host, disk)
+        began = time.monotonic()
+        for other in others:
+            story.lab.cut(host, other)
+        peer = story.lab.node(min(others))
+        fenced = f"stonith_admin --history {host} --output-as=xml | grep -c 'status=.success'"
+        earlier = peer.run(fenced, check=False).stdout
+        story.until(
+            lambda: reset_since(story, before) or peer.run(fenced, check=False).stdout != earlier
+        )
+        print(f"# {host} was reset after {time.monotonic() - began:.0f} s")
+        assert peer.run(fenced, check=False).stdout == earlier
+        story.lab.heal()
+
+    assert fail_over(story, "web1", lose_everything).fenced == [host]
+
+
+def test_a_stall_of_all_sbd_disks_resets_nobody(story, announced):
+    for name in announced:
+        story.lab.disk_hang(name, "sbd")
+    try:
+        pause(60)  # four times the watchdog's timeout
+        assert not waiting_hosts(story)
+    finally:
+        for name in announced:
+            story.lab.disk_heal(name, "sbd")
+    story.until(lambda: waiting_hosts(story) == announced)
+
+
+@pytest.mark.disrupts(hosts=2)
+def test_hosts_with_different_timeouts_cost_no_other_host(story, announced):
+    """A host dies, and returns without the announcement. Then the network is lost."""
+    host = min(announced - {story.host_of("web1")})
+    before = boots(story)
+    story.lab.kill(host)
+    story.until(lambda: reset_since(story, before))
+    recover(story)
+    assert boots(story) == before | {host: before[host] + 1}
+    story.until(lambda: waiting_hosts(story) == announced - {host})
+
+    for node, peer in combinations(announced, 2):
+        story.lab.cut(node, peer)
+    pause(60)
+    story.lab.heal()
+    story.until(lambda: boots(story)[host] > before[host] + 1)
+    recover(story)
+    assert boots(story) == before | {host: before[host] + 2}
