@@ -113,7 +113,7 @@ def test_the_guard_outlasts_a_wait_that_outlasts_the_announcement(tmp_path):
     steps = """
         show
         kill -STOP $peer
-        is_waiting() { ! corosync-cmapctl -m stats -g stats.srp.operational_token_lost | grep ' 0$'; }
+        is_waiting() { corosync-cmapctl -m stats stats.srp.operational_token_lost | grep -v ' 0$'; }
         eventually is_waiting
         mv disk lost; rounds 5; show
         rm run/kvmha/network-work; rounds 2
