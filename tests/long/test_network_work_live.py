@@ -78,6 +78,9 @@ def test_a_stall_of_all_sbd_disks_resets_nobody(story, announced):
     try:
         pause(60)  # four times the watchdog's timeout
         assert not waiting_hosts(story)
+        preview = story.lab.master.run(f"{ANNOUNCE} test=True", check=False)
+        assert preview.returncode == 1
+        assert "ha-host1 cannot read the SBD disks" in preview.stdout + preview.stderr
     finally:
         for name in announced:
             story.lab.disk_heal(name, "sbd")
