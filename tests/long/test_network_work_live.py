@@ -12,7 +12,7 @@ import pytest
 
 from kvmha.core.wait import pause
 from kvmha.operations.cluster.network_work.on_node import CONSENSUS, END, UNIT
-from tests.cluster.storage_loss import boots, fail_over, recover, reset_since
+from tests.cluster.storage_loss import boots, recover, reset_since
 
 pytestmark = pytest.mark.lab
 
@@ -39,8 +39,8 @@ def announced(story):
     assert waiting_hosts(story) == names
     yield names
     story.lab.heal()
-    end_on(story, names)
     recover(story)
+    end_on(story, names)
 
 
 @pytest.mark.disrupts(hosts=1)
@@ -49,27 +49,29 @@ def test_a_waiting_host_without_disks_resets_before_it_counts_as_fenced(story, a
     host = story.host_of("web1")
     others = announced - {host}
     end_on(story, others)
-    before = boots(story)
+    guest, before, peer = story.guest("web1"), boots(story), story.lab.node(min(others))
+    fenced = f"stonith_admin --history {host} --output-as=xml | grep -c 'status=.success'"
+    earlier = peer.run(fenced, check=False).stdout
 
-    def lose_everything(_host):
-        story.lab.node(host).run(f"systemctl kill --signal=STOP {UNIT}")
-        assert waiting_hosts(story) == {host}
-        for disk in ("vmstore", "sbd"):
-            story.lab.disk_hang(host, disk)
-        began = time.monotonic()
-        for other in others:
-            story.lab.cut(host, other)
-        peer = story.lab.node(min(others))
-        fenced = f"stonith_admin --history {host} --output-as=xml | grep -c 'status=.success'"
-        earlier = peer.run(fenced, check=False).stdout
-        story.until(
-            lambda: reset_since(story, before) or peer.run(fenced, check=False).stdout != earlier
-        )
-        print(f"# {host} was reset after {time.monotonic() - began:.0f} s")
-        assert peer.run(fenced, check=False).stdout == earlier
-        story.lab.heal()
+    def counts_as_fenced():
+        return peer.run(fenced, check=False).stdout != earlier
 
-    assert fail_over(story, "web1", lose_everything).fenced == [host]
+    guest.wait()
+    story.lab.node(host).run(f"systemctl kill --signal=STOP {UNIT}")
+    assert waiting_hosts(story) == {host}
+    last = guest.status()
+    for disk in ("vmstore", "sbd"):
+        story.lab.disk_hang(host, disk)
+    began = time.monotonic()
+    for other in others:
+        story.lab.cut(host, other)
+    story.until(lambda: reset_since(story, before) or counts_as_fenced())
+    print(f"# {host} was reset after {time.monotonic() - began:.0f} s")
+    assert not counts_as_fenced()
+    story.until(counts_as_fenced)
+    print(f"# it counted as fenced after {time.monotonic() - began:.0f} s")
+    guest.wait(after=last)
+    assert guest.losses(last) == []
 
 
 def test_a_stall_of_all_sbd_disks_resets_nobody(story, announced):

@@ -454,8 +454,6 @@ def network_work(host: Host) -> None:
         shown = keys | {"runtime.config.totem.consensus": keys.get("totem.consensus", "3600")}
         if call.option("-m"):
             shown = {"stats.srp.orf_token_rx": str(next(tokens)), "stats.srp.memb_join_tx": "2"}
-        elif not key and "totem." not in call.args:
-            return Answer("", 1)
         return Answer("" if key else "".join(f"{k} (u32) = {it}\n" for k, it in shown.items()))
 
     no_corosync = Answer("", 1, "Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n")

@@ -1709,7 +1709,8 @@ SOURCES["kvmha-network-work"] = r"""#!/bin/bash
 source prelude.sh
 readonly long_timeout=$2 disks=("${@:3}")
 readonly NORMAL=totem.kvmha_normal # consensus=VALUE, without a value where corosync derives it
-readonly PATIENCE=3                # seconds for a read of a disk, as in sbd
+readonly OLD_COUNTERS=runtime.totem.pg.mrp.srp. # of corosync 2
+readonly PATIENCE=3 # seconds for a read of a disk, as in sbd
 declare -A map readers
 
 # -- corosync ------------------------------------------------------------------------------------
@@ -1727,7 +1728,8 @@ read_map() { # arguments of corosync-cmapctl; adds the keys to `map`
 
 read_timeouts() {
     map=()
-    read_map totem. runtime.config.totem. && [[ ${map[runtime.config.totem.consensus]} ]]
+    read_map totem. runtime.config.totem.consensus ${OLD_COUNTERS}orf_token_rx || return
+    [[ ${map[runtime.config.totem.consensus]} ]]
 }
 
 is_long() { [[ ${map[runtime.config.totem.consensus]} == "$long_timeout" ]]; }
@@ -1751,19 +1753,18 @@ shorten() {
     if [[ ${map[$NORMAL]} ]]; then call corosync-cmapctl -d $NORMAL; fi
 }
 
-# Succeeds if the token has come by since the first call for the event $1, and corosync has sent
-# no join message. It sends these throughout a wait for consensus.
-ring_has_run_since() {
-    local prefix=runtime.totem.pg.mrp.srp. # corosync 2
-    read_map $prefix
-    if [[ ! ${map[${prefix}orf_token_rx]} ]]; then
-        prefix=stats.srp.
+# Succeeds if the token has come by since the first call after `hold`, and corosync has sent no
+# join message. It sends these throughout a wait for consensus.
+ring_runs() {
+    local prefix=stats.srp.
+    if [[ ${map[${OLD_COUNTERS}orf_token_rx]} ]]; then
+        prefix=$OLD_COUNTERS
+        pause 2 && read_map $prefix || return # they are copied there every 1.5 s
+    else
         read_map -m stats $prefix || return
     fi
     local tokens=${map[${prefix}orf_token_rx]} joins=${map[${prefix}memb_join_tx]}
-    if [[ $1 != "$event" || $joins != "$joins_then" ]]; then
-        event=$1 tokens_then=$tokens joins_then=$joins
-    fi
+    if [[ $joins != "$joins_then" ]]; then tokens_then=$tokens joins_then=$joins; fi
     [[ $tokens != "$tokens_then" ]]
 }
 
@@ -1821,7 +1822,7 @@ is_announced() {
 }
 
 hold() {
-    event=''
+    joins_then=''
     lengthen
     if [[ ! -e $KVMHA_ROOT$AWAITED ]]; then # kvmha-boot reads it after a crash
         write_file "$KVMHA_ROOT$AWAITED" $((long_timeout / 1000)) && call sync "$KVMHA_ROOT$AWAITED"
@@ -1832,14 +1833,14 @@ hold() {
 # corosync is seen not to wait.
 restore() {
     shorten || return
-    ring_has_run_since shortened || return
+    ring_runs || return
     release_guard || return
     remove_files "$KVMHA_ROOT$AWAITED"
 }
 
 suspend() { # reason
-    enter suspended "the timeout is normal, because $1"
     restore
+    enter suspended "the timeout is normal, because $1"
 }
 
 if [[ $action != hold || ! $long_timeout =~ ^[1-9][0-9]*$ ]]; then
@@ -1853,14 +1854,14 @@ while true; do
     elif ! is_announced; then
         enter restoring "the announcement has ended"
         if restore; then break; fi
-    elif [[ $(fencing_is_pending) == yes ]]; then
-        suspend "a host is being fenced, and nobody should wait for it"
     elif disks_are_lost; then
-        if is_long && ! ring_has_run_since "disks lost"; then
+        if is_long && ! ring_runs; then
             enter endangered "the SBD disks are lost; if the network is too, sbd resets this host"
         else
             suspend "this host cannot read its SBD disks"
         fi
+    elif [[ $(fencing_is_pending) == yes ]]; then
+        suspend "a host is being fenced, and nobody should wait for it"
     elif arm_guard; then
         enter holding "the consensus timeout is $long_timeout ms"
         hold
