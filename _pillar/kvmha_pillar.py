@@ -2,7 +2,7 @@
 
 This external pillar provides ``kvmha_authkey`` (the corosync key, in base64), ``kvmha_ssh`` (the
 nodes' public SSH keys, for live migration), ``kvmha_secrets`` (the entries of the file
-``passwords`` next to the keys) and ``kvmha_locking`` (if the cluster was built with disk leases).
+``passwords`` next to the keys) and ``kvmha_locking`` (once the cluster has disk leases).
 Values in the regular pillar take precedence. Enable it in the master's configuration:
 
 .. code-block:: yaml

@@ -582,8 +582,8 @@ kvmha:
       - virtlockd
       $default: auto
       $help: Disk locking, which prevents a VM from being started twice. 'virtlockd' keeps its locks on
-        a cluster filesystem. 'auto' selects 'virtlockd' for a new cluster with a suitable filesystem,
-        and keeps the locking of an existing cluster.
+        a cluster filesystem. 'auto' selects 'virtlockd' as soon as there is a suitable filesystem and
+        the pillar has all VMs, but keeps a lock manager that you configured.
     lockspace:
       $name: Lockspace
       $type: text

@@ -54,17 +54,15 @@ def adopt(story, vm, options=""):
     entry = yaml.safe_load(re.search(r"under vms: (.*)", printed)[1])
     with day_two.edited(story) as pillar:
         pillar["vms"].append(entry | {"start_timeout": "10min", "monitor_timeout": "5min"})
-    return printed
 
 
 def adopt_live(story, vm):
     before = guest(story, vm).wait()
-    printed = adopt(story, vm, "live=True")
+    adopt(story, vm, "live=True")
     story.until(lambda: guest(story, vm).status().acknowledged > before.acknowledged)
     print(f"{vm} before: {before}\n{vm} after: {(after := guest(story, vm).status())}")
     assert (after.boot, after.disk_errors) == (before.boot, 0)
     assert guest(story, vm).losses(before) == []
-    return printed
 
 
 def assert_returns(story, vm, before):
@@ -87,7 +85,7 @@ def test_the_first_deployment_leaves_the_guests_running(story):
     second.run(DEFINE.format(vm="old3", memory=32, devices=volume))
     boots = [guest(story, vm).wait().boot for vm in MACS]
 
-    day_two.run(story, "plan")
+    assert "no disk leases yet" in day_two.run(story, "plan")
     listed = day_two.run(story, "adopt_vm test=True")
     day_two.run(story, "deploy")
     assert listed.count("no obstacles") == 3 and f"old3: shut off on {SECOND}, 4MiB" in listed
@@ -95,7 +93,7 @@ def test_the_first_deployment_leaves_the_guests_running(story):
 
 
 def test_a_running_guest_is_adopted_with_its_backing_chain(story):
-    assert "libvirt.locking: virtlockd" in adopt_live(story, "old1")
+    adopt_live(story, "old1")
     kept = story.lab.node(FIRST).run(f"ls {IMAGES}").stdout.split()
     assert kept == ["base.raw", "old1.qcow2.before-kvmha", "old2.raw"]
 
@@ -129,8 +127,7 @@ def test_the_interrupted_adoption_is_continued(story):
 
 
 def test_the_running_guests_get_disk_leases(story):
-    with day_two.edited(story) as pillar:
-        pillar["libvirt"] = {"locking": "virtlockd"}
+    assert "qemu.conf:lock_manager" in day_two.run(story, "plan --out=json")
     day_two.run(story, "deploy")
     leases = f"test $(ls /srv/vmstore/.virtlockd | wc -l) = {len(story.spec['vms'])}"
     story.until(lambda: story.succeeds(FIRST, leases))

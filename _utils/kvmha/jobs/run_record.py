@@ -45,6 +45,7 @@ class Run:
     absent: set[str] = field(default_factory=set)  # offline or former nodes, asked in vain
     in_use: Sequence[str] = ("they were not checked when this run began",)  # why hosts are not new
     is_new: bool = False  # Pacemaker has never run on any of the hosts
+    begins_leases: bool = False  # the nodes have planned with the default of disk leases
     skips_fenced: bool = False  # a fenced host gets no time to show that it is up again
     latest: Snapshot | None = None
     earlier: Snapshot | None = None  # the snapshot before the latest

@@ -331,16 +331,19 @@ class ClusterSpec:
     def lockspace(self) -> Filesystem | None:
         """The filesystem that holds the leases of virtlockd, None if kvmha configures none.
 
-        ``load_own`` resolves ``auto`` for a cluster that was built with leases.
+        ``load_own`` resolves ``auto`` once a deployment has switched leases on.
         """
-        if self.libvirt.locking != "virtlockd":
-            return None
+        return self.default_lockspace if self.libvirt.locking == "virtlockd" else None
+
+    @property
+    def default_lockspace(self) -> Filesystem | None:
+        """The filesystem that would hold the leases, None if none can."""
         name, suitable = self.libvirt.lockspace, self.storage.lease_filesystems
         return next((fs for fs in suitable if not name or fs.name == name), None)
 
     @property
     def default_locking(self) -> str:
-        """What ``libvirt.locking: auto`` stands for in a new cluster."""
+        """What ``libvirt.locking: auto`` stands for, once the hosts allow it."""
         return "virtlockd" if self.libvirt.lockspace or self.storage.lease_filesystems else "none"
 
     @property

@@ -18,7 +18,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync import authkey
 
 _FILE = "members.json"
-_LOCKING = "locking"  # exists if the cluster was built with disk leases
+_LOCKING = "locking"  # exists once a deployment has switched disk leases on
 
 
 def plan(
@@ -27,7 +27,7 @@ def plan(
     pillar: Container[str],
     proofs: Callable[[str], Mapping[str, str]],
     *,
-    are_hosts_unused: bool = False,
+    begins_leases: bool = False,
 ) -> Plan:
     """Return whether a key must be made, and whether other minions than before are to get it.
 
@@ -35,8 +35,8 @@ def plan(
     their ``authkey.proof`` of a challenge and returns minion -> proof of those whose own pillar
     is the master's; it is called where a key that exists would go to further minions. Raises
     Refused when none of them was a node before or has that key: then they are another cluster of
-    the same name. Raises it for nodes of another cluster, too. Disk leases are recorded for a new
-    cluster only if ``are_hosts_unused``.
+    the same name. Raises it for nodes of another cluster, too. ``begins_leases`` records that
+    ``libvirt.locking: auto`` means disk leases.
     """
     name, known = folder_of(config_dir, spec).name, read(config_dir)
     path = authkey.path_of(config_dir, name)
@@ -50,7 +50,7 @@ def plan(
         changes.append(Change.between(f"master:members[{name}]", old, new))
     if "kvmha_authkey" not in pillar and not path.exists():
         changes.append(Change(Action.CREATE, f"master:{path}", None, "a random key"))
-    if are_hosts_unused and starts_with_leases(config_dir, spec):
+    if begins_leases and awaits_leases(config_dir, spec):
         changes.append(Change(Action.CREATE, f"master:{_LOCKING}[{name}]", None, "virtlockd"))
     if name != spec.cluster.name:
         changes.append(Change(Action.UPDATE, "master:cluster", name, spec.cluster.name))
@@ -67,12 +67,10 @@ def plan_leases(config_dir: Path, spec: ClusterSpec, *, has_leases: bool) -> Pla
     return Plan((Change.between(f"master:{_LOCKING}[{folder.name}]", old, new),))
 
 
-def starts_with_leases(config_dir: Path, spec: ClusterSpec) -> bool:
-    """Return True if this master does not know the cluster yet, and it is to have disk leases."""
-    folder = folder_of(config_dir, spec)
-    if (folder / _FILE).exists() or authkey.path_of(config_dir, folder.name).exists():
-        return False
-    return spec.libvirt.locking != "none" and spec.default_locking == "virtlockd"
+def awaits_leases(config_dir: Path, spec: ClusterSpec) -> bool:
+    """Return True if the cluster is to have disk leases by default, and none are recorded yet."""
+    is_wanted = spec.libvirt.locking == "auto" and spec.default_locking == "virtlockd"
+    return is_wanted and not (folder_of(config_dir, spec) / _LOCKING).exists()
 
 
 def folder_of(config_dir: Path, spec: ClusterSpec) -> Path:
@@ -99,7 +97,6 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
             if path.parent.exists():  # a backup that was taken before former_names was set
                 files.rename(path.parent, former / f"early-{secrets.token_hex(4)}")
             files.rename(former, path.parent)
-        # Before the members: from then on, the cluster counts as an existing one.
         leases = [item for item in todo.changes if item.address.startswith(f"master:{_LOCKING}[")]
         if leases and leases[0].new:
             authkey.keep(path.with_name(_LOCKING), b"virtlockd\n", mode=0o600, owner=owner)

@@ -42,8 +42,8 @@ class Libvirt:
     locking: str = field(
         "text",
         "Disk locking, which prevents a VM from being started twice. `virtlockd` keeps its locks "
-        "on a cluster filesystem. `auto` selects `virtlockd` for a new cluster with a suitable "
-        "filesystem, and keeps the locking of an existing cluster.",
+        "on a cluster filesystem. `auto` selects `virtlockd` as soon as there is a suitable "
+        "filesystem and the pillar has all VMs, but keeps a lock manager that you configured.",
         default="auto",
         choices=("auto", "none", "virtlockd"),
         example="virtlockd",

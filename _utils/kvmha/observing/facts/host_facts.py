@@ -35,6 +35,8 @@ class HostFacts(HostDisks):
     was_node: bool
     key: str = ""  # the fingerprint of the corosync key that it uses in this cluster
     leases: bool = False
+    accepts_leases: bool = False  # libvirt has no lock manager, or the one that kvmha configures
+    domains: tuple[str, ...] = ()  # those that run, or that libvirt starts at boot
     memory: int = 0
     huge_pages: int = 0  # bytes of that memory
     linked: Mapping[str, str] = field(default_factory=dict)  # mount point -> its real path

@@ -19,7 +19,8 @@ from kvmha.stack.storage.iscsi import iscsi
 from kvmha.stack.storage.lockspaces import locks_over
 from kvmha.stack.storage.multipath.paths import single_paths
 from kvmha.stack.vms import processes as vm_processes
-from kvmha.stack.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+from kvmha.stack.vms.libvirt import configuration
+from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, accepts_leases, uses_virtlockd
 
 _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain while it runs
 
@@ -38,7 +39,8 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "in_use": in_use(),
         "was_node": host.was_node(),
         "key": key_in_use(spec),
-        "leases": _has_leases(),
+        **_leases(spec),
+        "domains": configuration.domains(),
         **_mount_points(spec),
         **disks(spec),
         "addresses": [address for address in links if host.has_address(address)],
@@ -47,11 +49,12 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
     }
 
 
-def _has_leases() -> bool:
+def _leases(spec: ClusterSpec) -> dict[str, bool]:
     try:
-        return uses_virtlockd(files.read(QEMU_CONF) or "")
+        qemu, lockd = files.read(QEMU_CONF) or "", files.read(LOCKD_CONF) or ""
+        return {"leases": uses_virtlockd(qemu), "accepts_leases": accepts_leases(spec, qemu, lockd)}
     except (KvmhaError, OSError):  # libvirt's own plan reports why
-        return False
+        return {"leases": False, "accepts_leases": False}
 
 
 def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:

@@ -15,6 +15,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.jobs import absence, attendant, excuses, incidents, lock, silence
 from kvmha.jobs.job import Job
+from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.master_pillar import doubtful
 from kvmha.jobs.salt_adapter.modules import allowance
@@ -33,6 +34,7 @@ from kvmha.operations.cluster.storage_growth import on_master as growth
 from kvmha.operations.deployment import (
     cluster_plan,
     cluster_wide,
+    default_leases,
     kept,
     preview,
     running_vms,
@@ -143,6 +145,7 @@ def plan(
     # The leader reads the VMs' locks again before it changes the CIB.
     jobs = {vm: work for tasks in snapshot.each(Tasks).values() for vm, work in tasks.jobs.items()}
     waiting = running_vms.waiting(snapshot, whole.whole.changes)
+    awaits_leases = members.awaits_leases(master.config_folder, cluster)
     return preview.of_plan(
         whole,
         [node.name for node in cluster.nodes],
@@ -150,6 +153,7 @@ def plan(
             *unready,
             *unfit,
             *unwanted,
+            *default_leases.problems(cluster, seen.answers),
             *obstacles,
             # The steps' own plans report a host or a disk that cannot be read.
             *(
@@ -168,6 +172,7 @@ def plan(
         notes=[
             *map(str, doubtful(master.pillar, spec)),
             *deployment_preflight.notes(cluster, planned, snapshot),
+            *(default_leases.notes(cluster, seen.answers) if awaits_leases else ()),
             *map(str, single_link(cluster)),
             *(*awaited, *status.marks, *_waiting(snapshot.out_of_service), *own.notes),
             *(

@@ -19,6 +19,7 @@ from kvmha.jobs.salt_adapter.node_pillar import refuse_outdated
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.devices import paths
 from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.operations.deployment import default_leases
 from kvmha.operations.deployment.preflight import other_version
 from kvmha.operations.deployment.survey import Answer, Survey
 from kvmha.operations.deployment.system_node_plan import survey
@@ -49,8 +50,8 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
     """
     nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
-    # The nodes of a new cluster cannot resolve ``auto`` yet: the master records it after the plan.
-    locking = "virtlockd" if members.starts_with_leases(master.config_folder, cluster) else ""
+    # The nodes cannot resolve ``auto`` yet: the master records it after the plan.
+    locking = "virtlockd" if members.awaits_leases(master.config_folder, cluster) else ""
     seen = _when_idle(nodes, cluster, needed, locking)
     unheard = [problem.place for problem in seen.failures if problem.code == "NODE_SILENT"]
     stale = [problem.place for problem in seen.failures if problem.place not in unheard]
@@ -58,7 +59,8 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
     if stale:
         master.sync(cluster, stale)
         seen = _when_idle(nodes, cluster, needed, locking, unheard)
-    if locking and any(answer.in_use for answer in seen.answers.values()):
+    master.run.begins_leases = bool(locking) and default_leases.can_begin(cluster, seen.answers)
+    if locking and not master.run.begins_leases:
         seen = _when_idle(nodes, cluster, needed, "", unheard)
     master.run.in_use = seen.in_use
     master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))

@@ -91,7 +91,7 @@ def load_own(
 ) -> ClusterSpec:
     """Return the cluster of a function that takes ``spec``: see ``own_document``.
 
-    ``libvirt.locking: auto`` is resolved if the cluster was built with leases. Otherwise it stays,
+    ``libvirt.locking: auto`` is resolved if the master has recorded leases. Otherwise it stays,
     and each node keeps the locking that it has. Only a caller that changes nothing may skip the
     ``rules``, for a document that the master has validated.
     """

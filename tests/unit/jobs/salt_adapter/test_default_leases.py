@@ -1,24 +1,34 @@
-"""``libvirt.locking: auto``: the master decides once, and every node gets that decision."""
+"""``libvirt.locking: auto``: the master switches leases on when it can, for all nodes."""
 
 from __future__ import annotations
 
 import importlib.util
+from dataclasses import replace
 
 import pytest
 
 from kvmha.core.errors import InvalidInput
+from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.serialize import to_dict
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.observing.facts.aspects import Host
 from kvmha.operations.cluster.key import on_master as key
-from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment import system_plan, system_survey
+from kvmha.operations.deployment.survey import StepPlan
 from kvmha.stack.corosync import authkey as corosync_authkey
 from kvmha.stack.pillar import load, load_own
 from kvmha.stack.resources import desired
+from kvmha.stack.stages.stages import steps
+from kvmha.stack.vms.libvirt.desired import accepts_leases
 from tests.conftest import ROOT
+from tests.support.observed import observed
 from tests.support.planning_nodes import PlanningNodes
 
 USED = ["Pacemaker has run there before"]
 XFS = {"name": "files", "type": "xfs", "device": "/dev/disk/by-id/scsi-files", "mount": "/srv/f"}
+ON_LUN = {"vms[0].disks": [{"device": "/dev/disk/by-id/scsi-web1", "size": "1GiB"}]}
+O2CB = {"storage.ocfs2.stack": "o2cb"}
 
 
 class Nodes(PlanningNodes):
@@ -26,12 +36,20 @@ class Nodes(PlanningNodes):
 
     def __init__(self, facts, spec) -> None:
         super().__init__(facts, spec)
-        self.in_use: list[str] = []
+        self.host = {"accepts_leases": True, "was_node": False}
         self.locking: list[str] = []
 
     def survey(self, name, asked):
         self.locking += [asked["locking"]] if name == self.able else []
-        return super().survey(name, asked) | {"in_use": self.in_use}
+        return super().survey(name, asked) | self.host
+
+    def run(self, *domains, mounts=("/srv/vmstore",)):
+        """Make the hosts a cluster in which ``domains`` run."""
+        self.host |= {"was_node": True, "in_use": USED, "domains": list(domains)}
+        for name, facts in self.facts.items():
+            facts["node"] = to_dict(
+                replace(observed(name, answered=True), host=Host(mounts=mounts))
+            )
 
 
 @pytest.fixture
@@ -62,25 +80,99 @@ def deploy(nodes, make_master, monkeypatch):
 
 def test_a_new_cluster_is_previewed_and_built_with_leases_and_keeps_them(deploy, nodes, example):
     assert deploy(example("lab")) == "vmstore"
-    nodes.in_use = USED
+    nodes.run("web1", "stranger")
     assert deploy(example("lab")) == "vmstore"
     assert nodes.locking == ["virtlockd", ""]
 
 
-def test_hosts_in_use_get_no_leases_even_after_a_reinstallation(deploy, nodes, example):
-    nodes.in_use = USED
-    assert deploy(example("lab")) is None
-    assert nodes.locking[-1] == ""
-    nodes.in_use = []
-    assert deploy(example("lab")) is None
-    assert nodes.locking[-1] == ""
+@pytest.fixture
+def plan(nodes, make_master, monkeypatch):
+    """Return a function that returns the plan of a deployment."""
+    monkeypatch.setattr(Master, "sync", lambda *_: None)
+
+    def run(document):
+        nodes.steps = steps(load(document))
+        for facts in nodes.facts.values():
+            facts["devices"]["/dev/disk/by-id/scsi-web1"] = {"kind": "block", "size": 1 << 30}
+        return system_plan.plan(make_master(nodes, {"kvmha": document}))
+
+    return run
 
 
-@pytest.mark.parametrize("first", [{"libvirt.locking": "none"}, {"storage.ocfs2.stack": "o2cb"}])
-def test_a_cluster_built_without_leases_stays_without(first, deploy, nodes, example, changed):
-    assert deploy(changed(example("lab"), first)) is None
-    assert deploy(example("lab")) is None
-    assert nodes.locking == ["", ""]
+@pytest.fixture
+def lab(example, changed):
+    return lambda changes=None: changed(example("lab"), changes or {})
+
+
+def refusals(planned):
+    return [line for line in planned["problems"] if "could run twice" in line]
+
+
+@pytest.mark.parametrize("first", [{"libvirt.locking": "none"}, O2CB])
+def test_a_running_cluster_gets_leases_once_it_can(first, deploy, plan, nodes, lab):
+    assert deploy(lab(first)) is None
+    nodes.run("web1")
+    assert "master:locking[alpha]" in [it["address"] for it in plan(lab())["plan"]]
+    assert deploy(lab()) == "vmstore"
+    assert nodes.locking == ["", "virtlockd", "virtlockd"]
+    assert "master:locking[alpha]" not in [it["address"] for it in plan(lab())["plan"]]
+
+
+def test_leases_wait_for_the_adoption_of_the_last_vm(deploy, plan, nodes, lab):
+    nodes.run("web1", "old2")
+    assert deploy(lab()) is None and nodes.locking[-1] == ""
+    assert "VMs outside the pillar: old2" in str(plan(lab())["notes"])
+    nodes.run("web1")
+    assert deploy(lab()) == "vmstore"
+
+
+@pytest.mark.parametrize("running", [["web1"], []], ids=["VMs run", "the cluster is stopped"])
+def test_leases_wait_for_their_filesystem(running, deploy, plan, nodes, lab):
+    nodes.run(*running, mounts=())
+    assert deploy(lab()) is None
+    planned = plan(lab(ON_LUN))
+    assert "next deployment: /srv/vmstore is not mounted yet" in str(planned["notes"])
+    assert not refusals(planned)  # this deployment is the way to get them
+
+
+def test_leases_do_not_begin_during_a_stop_of_the_cluster(deploy, nodes, lab):
+    nodes.run("web1")
+    stop = Change(Action.UPDATE, "corosync.conf:totem.x", "a", "b", Disruption.CLUSTER_STOP)
+    nodes.host["cluster_wide"] = to_dict(StepPlan(Plan((stop,))))
+    assert deploy(lab()) is None
+
+
+def test_the_lock_manager_of_the_user_stays(deploy, plan, nodes, lab):
+    nodes.host["accepts_leases"] = False
+    assert deploy(lab()) is None
+    assert not refusals(plan(lab(ON_LUN | O2CB)))
+
+
+@pytest.mark.parametrize(
+    ("qemu", "lockd", "accepts"),
+    [
+        ("", "", True),
+        ('lock_manager = "sanlock"', "", False),
+        ('lock_manager = "lockd"', 'file_lockspace_dir = "/nfs/locks"', False),
+        ('lock_manager = "lockd"', 'file_lockspace_dir = "/srv/vmstore/.virtlockd"', True),
+    ],
+)
+def test_a_host_knows_the_lock_manager_of_kvmha(qemu, lockd, accepts, spec):
+    assert accepts_leases(spec, qemu, lockd) is accepts
+
+
+@pytest.mark.parametrize(
+    ("cause", "text"),
+    [(O2CB, "no filesystem has cluster-wide locks"), ({}, "outside the pillar")],
+)
+def test_a_vm_on_a_lun_is_refused_without_leases(cause, text, plan, nodes, lab):
+    nodes.run("web1", "old2")
+    changes = ON_LUN | cause
+    (refusal,) = refusals(plan(lab(changes)))
+    assert "web1" in refusal and text in refusal and "libvirt.locking: none" in refusal
+    assert not refusals(plan(lab(changes | {"libvirt.locking": "none"})))
+    assert not refusals(plan(lab(changes | {"vms[0].pinned_to": "ha-host1"})))
+    assert not refusals(plan(lab(cause)))
 
 
 @pytest.mark.parametrize("file", ["locking", "members.json", "authkey"])

@@ -100,5 +100,5 @@ def proofs(master: Master, pillar: str, cluster: ClusterSpec, challenge: str) ->
 
 
 def _plan(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
-    ask, unused = partial(proofs, master, pillar, cluster), not master.run.in_use
-    return members.plan(master.config_folder, cluster, master.pillar, ask, are_hosts_unused=unused)
+    ask, begins = partial(proofs, master, pillar, cluster), master.run.begins_leases
+    return members.plan(master.config_folder, cluster, master.pillar, ask, begins_leases=begins)

@@ -57,7 +57,6 @@ class Observed:
     is_unfinished: bool = False
     obstacles: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
-    has_leases: bool = False
 
     @property
     def runs(self) -> bool:

@@ -28,7 +28,6 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.pillar_entry import list_parts
 from kvmha.stack.vms.firmware import firmware
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
 from kvmha.stack.vms.lock import refuse_busy
 from kvmha.stack.vms.pending_adoption import RECORD
 
@@ -90,7 +89,6 @@ class _View:
             },
             resource=self._resources.get(vm_resource(vm), ""),
             hosts=tuple(retries.hosts(self._status, vm_resource(vm))),
-            has_leases=uses_virtlockd(files.read(QEMU_CONF) or ""),
         )
         if not observed.xml or (self.manages(vm) and not observed.persistent):
             return observed

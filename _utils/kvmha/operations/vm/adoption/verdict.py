@@ -106,7 +106,7 @@ def judge(
     if reasons:
         return Refusal(reasons, entry)
     if not (is_adopted and is_known):
-        notes += [entry, *_afterwards(spec, it)]
+        notes += [entry, f"with that entry in the pillar, run {DEPLOY}"]
     todo = desired.plan(bigger, vm, it.host, here, notes, live=live)
     return Case(vm, it.host, live, todo, item)
 
@@ -157,13 +157,3 @@ def _warnings(it: Candidate) -> Iterator[str]:
         "devices/filesystem/source/@dir | devices/*[@type='dev']/source/@path"
     ):
         yield f"{it.name} uses {path} of its host, which must be the same on every node"
-
-
-def _afterwards(spec: ClusterSpec, it: Candidate) -> Iterator[str]:
-    yield f"with that entry in the pillar, run {DEPLOY}"
-    has_leases = any(view.has_leases for view in it.observed.values())
-    if not has_leases and spec.libvirt.locking == "auto" and spec.default_locking == "virtlockd":
-        yield (
-            "the cluster has no disk leases yet: with the entry of the last VM, set "
-            "libvirt.locking: virtlockd; no VM restarts for that"
-        )

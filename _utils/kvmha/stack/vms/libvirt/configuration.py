@@ -56,6 +56,11 @@ def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
     )
 
 
+def domains() -> list[str]:
+    """Return the domains that run on this node, or that libvirt starts at boot."""
+    return sorted({*_names(libvirt_desired.RUNNING), *_names(libvirt_desired.AUTOSTART)})
+
+
 def apply_host(
     runner: Runner, spec: ClusterSpec, host: Host, observed: libvirt_desired.Observed, todo: Plan
 ) -> None:

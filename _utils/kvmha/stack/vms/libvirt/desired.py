@@ -186,6 +186,14 @@ def uses_virtlockd(text: str) -> bool:
     return format_conf.parse(text).get("lock_manager") == "lockd"
 
 
+def accepts_leases(spec: ClusterSpec, qemu_conf: str, lockd_conf: str) -> bool:
+    """Return True if a host with these files has no lock manager, or the one of kvmha."""
+    if not uses_virtlockd(qemu_conf):
+        return format_conf.parse(qemu_conf).get("lock_manager", "nop") == "nop"
+    folder = format_conf.parse(lockd_conf).get("file_lockspace_dir")
+    return any(folder == lockspace(it.mount) for it in spec.storage.lease_filesystems)
+
+
 def _is_locking(change: Change) -> bool:
     return change.address == "qemu.conf:lock_manager" or change.address.startswith(
         "qemu-lockd.conf:"
