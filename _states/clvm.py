@@ -54,7 +54,7 @@ def lv_present(
 ) -> dict[str, Any]:
     """Ensure a logical volume exists with the desired size. Volumes are never shrunk.
 
-    Run this on one node only.
+    Run this on one node only. Replacing a volume that has gone missing needs ``data_loss``.
 
     :param str lv: Logical volume, as ``vg/lv``. Default: ``name``.
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.

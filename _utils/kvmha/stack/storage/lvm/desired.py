@@ -118,12 +118,14 @@ def is_idle(desired: LogicalVolume, group: Group | None) -> bool:
     return not desired.shared and volume is not None and not volume.active
 
 
-def plan_volume(desired: LogicalVolume, group: Group | None, elsewhere: str = "") -> Plan:
+def plan_volume(
+    desired: LogicalVolume, group: Group | None, elsewhere: str = "", *, has_existed: bool = False
+) -> Plan:
     """Return what is needed for a volume to be there in its size. Never makes it smaller.
 
     ``group`` is None where it is not there yet. ``elsewhere`` names a node that has the
     exclusive volume active: only that one can change it, so there is nothing to do here but to
-    tell.
+    tell. Replacing a volume that ``has_existed`` may overwrite data that could be recovered.
     """
     address = f"lv:{desired.name}"
     volume = group.volume(desired.volume.name) if group else None
@@ -132,7 +134,12 @@ def plan_volume(desired: LogicalVolume, group: Group | None, elsewhere: str = ""
     if volume is None:
         _refuse_above_free(desired, group, size)
         access = "shared" if desired.shared else "exclusive"
-        return Plan((Change(Action.CREATE, address, None, f"{values.size(size)}, {access}"),), base)
+        text, cost = f"{values.size(size)}, {access}", Disruption.NONE
+        if has_existed:
+            restore = f"salt-run kvmha.restore DATE only=lvm/{desired.group.name} test=True"
+            text = f"{text}, empty: it has gone missing; to recover its data instead: {restore}"
+            cost = Disruption.DATA_LOSS
+        return Plan((Change(Action.CREATE, address, None, text, cost),), base)
     if volume.is_new:
         return Plan((Change(Action.RUN, f"{address}:empty", None, "wipe the new volume"),), base)
     if volume.size > size:

@@ -20,7 +20,9 @@ from kvmha.model.storage_part import HasStorage
 from kvmha.model.volumes import path, volumes
 from kvmha.stack.disks import blockdev, disk_io
 from kvmha.stack.disks import owners as disk_owners
+from kvmha.stack.host.homes import housed
 from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources import system_apply as resources_system
 from kvmha.stack.resources import system_removal as removal
 from kvmha.stack.resources.desired import without
@@ -29,6 +31,7 @@ from kvmha.stack.storage.growth.layers import physical_volumes
 from kvmha.stack.storage.lvm import desired as lvm_desired
 from kvmha.stack.storage.lvm import format_report
 from kvmha.stack.storage.lvm.format_report import Report
+from kvmha.stack.vms import vm_disks
 
 UNREAD = Report()
 _LONG = 600.0  # seconds: a command waits for DLM to recover from a node's death
@@ -117,7 +120,19 @@ def plan_volume(runner: Runner, spec: ClusterSpec, name: str, *, foreseen: bool 
     elsewhere = ""
     if lvm_desired.grows(desired, group) and lvm_desired.is_idle(desired, group):
         elsewhere = ", ".join(_active_on(runner, desired))
-    return lvm_desired.plan_volume(desired, group, elsewhere)
+    is_missing = group is None or group.volume(desired.volume.name) is None
+    has_existed = is_missing and _has_existed(runner, spec, desired)
+    return lvm_desired.plan_volume(desired, group, elsewhere, has_existed=has_existed)
+
+
+def _has_existed(runner: Runner, spec: ClusterSpec, desired: LogicalVolume) -> bool:
+    """Return True if the volume has a resource, or a VM has a record of writing it."""
+    root = cib.parse(pacemaker.query(runner) or cib.EMPTY)
+    if root.xpath("configuration/resources//primitive[@id=$id]", id=identity(desired)):
+        return True
+    cluster = housed(spec)
+    disks = ((vm, disk) for vm in cluster.vms for disk in vm.disks if disk.volume == desired.name)
+    return any(vm_disks.is_recorded(cluster, vm, disk) for vm, disk in disks)
 
 
 def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:

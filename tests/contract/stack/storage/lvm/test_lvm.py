@@ -15,6 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.operations.cluster.config_backup import lvm as lvm_backup
+from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.lvm import conf, lvm
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
@@ -73,6 +74,33 @@ def test_a_report_tells_groups_volumes_and_idle_disks(pair):
     disks.run("lvchange", "--driverloaded", "n", "--addtag", lvm_report.NEW, "vg-vms/db1")
     assert lvm.read(Runner()).group("vg-vms").volume("db1").is_new
     assert report.group("vg-none") is None
+
+
+@pytest.mark.parametrize("trace", ["", "resource", "record"])
+def test_a_volume_that_has_gone_missing_is_replaced_only_with_permission(
+    trace, pair, example, changed, tmp_path
+):
+    group = {"name": "vg", "devices": [pair[0]], "volumes": [{"name": "db", "size": "8MiB"}]}
+    changes = {
+        "storage.volume_groups": [group],
+        "storage.filesystems[0].mount": str(tmp_path),
+        "vms[0].disks": [{"volume": "vg/db", "size": "8MiB"}],
+    }
+    cluster = load(changed(example("lab"), changes))
+    disks.run("vgcreate", "vg", os.path.realpath(pair[0]))
+    resource = '<primitive id="lv-vg-db" class="ocf" provider="heartbeat" type="LVM-activate"/>'
+    text = cib.EMPTY.replace("<resources/>", f"<resources>{resource}</resources>")
+    (tmp_path / "cib.xml").write_text(text if trace == "resource" else cib.EMPTY)
+    if trace == "record":
+        (tmp_path / "web1").mkdir()
+        (tmp_path / "web1/disks.json").write_text('{"disks": {"vg/db": {"state": "finished"}}}')
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("CIB_file", str(tmp_path / "cib.xml"))
+        todo = lvm.plan_volume(Runner(), cluster, "vg/db")
+    if trace:
+        with pytest.raises(Refused, match=r"gone missing.*kvmha.restore DATE only=lvm/vg"):
+            todo.refuse_above("cluster_stop")
+    assert todo.disruption is (Disruption.DATA_LOSS if trace else Disruption.NONE)
 
 
 def test_blank_disks_need_no_consent(spec, pair):
