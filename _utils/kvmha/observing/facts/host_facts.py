@@ -41,6 +41,7 @@ class HostFacts(HostDisks):
     huge_pages: int = 0  # bytes of that memory
     linked: Mapping[str, str] = field(default_factory=dict)  # mount point -> its real path
     hidden: Mapping[str, str] = field(default_factory=dict)  # mount point -> a local file in it
+    open_volumes: Mapping[str, str] = field(default_factory=dict)  # absent ones -> their users
     refused: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     path_problems: tuple[str, ...] = ()

@@ -9,10 +9,11 @@ from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.model import devices
+from kvmha.model import devices, volumes
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync.node_key import key_in_use
-from kvmha.stack.disks import identity
+from kvmha.stack.disks import blockdev, identity
+from kvmha.stack.disks.openers import opener
 from kvmha.stack.fencing import watchdog
 from kvmha.stack.host import host, kernel
 from kvmha.stack.storage.iscsi import iscsi
@@ -43,6 +44,7 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "domains": configuration.domains(),
         **_mount_points(spec),
         **disks(spec),
+        "open_volumes": _open_volumes(spec),
         "addresses": [address for address in links if host.has_address(address)],
         **(watchdog.facts(sbd) if sbd else {}),
         **({"sctp": kernel.speaks_sctp(), "locks_over": locks_over()} if over_links else {}),
@@ -55,6 +57,12 @@ def _leases(spec: ClusterSpec) -> dict[str, bool]:
         return {"leases": uses_virtlockd(qemu), "accepts_leases": accepts_leases(spec, qemu, lockd)}
     except (KvmhaError, OSError):  # libvirt's own plan reports why
         return {"leases": False, "accepts_leases": False}
+
+
+def _open_volumes(spec: ClusterSpec) -> dict[str, str]:
+    """Return the users of each logical volume that the pillar removes, by its path."""
+    paths = (volumes.path(it.name) for it in volumes.volumes(spec) if not it.present)
+    return {path: use for path in paths if (use := opener(path) or blockdev.in_use(path))}
 
 
 def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:

@@ -7,6 +7,7 @@ What needs lvmlockd is in tests/long/test_clvm_live.py.
 from __future__ import annotations
 
 import os
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -14,13 +15,17 @@ import pytest
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
+from kvmha.model import volumes
+from kvmha.observing.readers import host
 from kvmha.operations.cluster.config_backup import lvm as lvm_backup
+from kvmha.operations.deployment import preflight
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.lvm import conf, lvm
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
 from kvmha.stack.storage.lvm import format_report as lvm_report
 from tests.support.real import disks
+from tests.support.seen import hosts
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="loop devices need root")
 SYSTEM = Path("/etc/lvm/lvm.conf")
@@ -101,6 +106,26 @@ def test_a_volume_that_has_gone_missing_is_replaced_only_with_permission(
         with pytest.raises(Refused, match=r"gone missing.*kvmha.restore DATE only=lvm/vg"):
             todo.refuse_above("cluster_stop")
     assert todo.disruption is (Disruption.DATA_LOSS if trace else Disruption.NONE)
+
+
+def test_a_volume_that_any_host_has_open_is_not_removed(spec, pair, monkeypatch):
+    cluster, disk = spec(), pair[0]
+    monkeypatch.setattr(volumes, "path", lambda _: disk)  # there is no device-mapper
+
+    def refusals():
+        facts = host.facts(cluster) | {"version": "", "corosync": 3}
+        problems = preflight.check(cluster, hosts({"ha-host2": facts}), window=0)
+        return [str(problem) for problem in problems if problem.code == "DISK_IN_USE"]
+
+    with Path(disk).open("rb") as stream:
+        holder = subprocess.Popen(["sleep", "600"], stdin=stream)
+    try:
+        (refusal,) = refusals()
+    finally:
+        holder.kill()
+        holder.wait()
+    assert refusal.startswith(f"ha-host2: cannot remove {disk}: it is open in sleep (pid")
+    assert not refusals()
 
 
 def test_blank_disks_need_no_consent(spec, pair):
