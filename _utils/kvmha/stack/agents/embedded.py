@@ -1265,7 +1265,7 @@ esac
 SOURCES["controld"] = r"""#!/bin/bash
 # Runs dlm_controld with ocf:pacemaker:controld, and recovers from a stateful merge: hosts that have
 # lost each other meet again, each with its own locks. The stock monitor then has every host fence
-# itself. Here, the host with the lowest node ID survives:
+# itself. Here, the lowest node ID of those with locks survives:
 #  1. expelling: it ends corosync on the others, so that none of them carries out a fencing.
 #  2. fencing: it fences them although it has no quorum now. It keeps the record of that, so neither
 #     Pacemaker nor DLM fences them again when they return.
@@ -1276,6 +1276,7 @@ set -o noglob
 readonly stock=$OCF_ROOT/resource.d/pacemaker/controld
 readonly SETTLE=3     # seconds in which a partition that has kept quorum expels this host
 readonly PATIENCE=240 # seconds after which a merge is left to the stock agent
+readonly LOG=5        # seconds to read dlm_controld's log
 readonly FENCING=400  # seconds; longer than dlm_stonith's own timeout
 declare -A dlm        # "daemon_KEY" and "NODE_ID_KEY"
 
@@ -1310,8 +1311,23 @@ read_status() {
     [[ ${dlm[daemon_stateful_merge_wait]} ]]
 }
 
-# Succeeds if the node $1 has failed, and has rejoined without a reset. It may have left again.
-has_merged() { ((dlm[${1}_need_fencing] && dlm[${1}_add_time] >= dlm[${1}_fail_monotime])); }
+# Succeeds if the node $1 has failed, and has rejoined unfenced. It may have left again.
+has_returned() { ((dlm[${1}_need_fencing] && dlm[${1}_add_time] >= dlm[${1}_fail_monotime])); }
+
+# Sets "NODE_ID_accepted" in `dlm`. The status does not tell a restarted node from a merged one,
+# but only a node without locks has its protocol saved: receive_protocol in daemon_cpg.c.
+read_log() {
+    local line output IFS=$'\n'
+    capture within "$LOG" dlm_tool dump || return
+    for line in $output; do
+        if [[ $line =~ ^([0-9]+)\ daemon\ node\ ([0-9]+)\ save\ max ]]; then
+            dlm[${BASH_REMATCH[2]}_accepted]=${BASH_REMATCH[1]}
+        fi
+    done
+}
+
+# Succeeds if the node $1 has returned without locks. It sees no merge, so it resolves none.
+has_restarted() { ((dlm[${1}_accepted] >= dlm[${1}_add_time])); }
 
 expel() { # node IDs; corosync halts until it misses the first, and may deliver the rest then
     local id
@@ -1344,9 +1360,18 @@ fence_all() { # node IDs
 }
 
 recover_from_merge() {
-    local id present=() departed=() survivor=$our_id merged_at=0
+    local id present=() departed=() restarted=() survivor=$our_id merged_at=0
     for id in "${node_ids[@]}"; do
-        if has_merged "$id"; then
+        if has_returned "$id"; then
+            read_log
+            break
+        fi
+    done
+    for id in "${node_ids[@]}"; do
+        if has_returned "$id" && has_restarted "$id"; then
+            if ((dlm[${id}_member])); then restarted+=("$id"); fi
+            continue
+        elif has_returned "$id"; then
             if ((dlm[${id}_member])); then present+=("$id"); else departed+=("$id"); fi
             if ((dlm[${id}_add_time] > merged_at)); then merged_at=${dlm[${id}_add_time]}; fi
         elif ((!dlm[${id}_member])); then
@@ -1356,9 +1381,13 @@ recover_from_merge() {
     done
     local age=$((dlm[daemon_monotime] - merged_at))
 
-    # With quorum and without stateful_merge_wait, dlm_controld needs no help.
+    # dlm_controld leaves a merge to the lowest node ID, or sets stateful_merge_wait.
+    local needs_help=${dlm[daemon_stateful_merge_wait]}
+    for id in "${restarted[@]}"; do
+        if ((id < survivor)); then needs_help=1; fi
+    done
     if [[ ${present[*]} ]]; then
-        if ((!dlm[daemon_stateful_merge_wait] || age < SETTLE)); then
+        if ((!needs_help || age < SETTLE)); then
             return
         elif ((age > PATIENCE)); then
             enter resetting "node $survivor has not resolved the stateful merge in $PATIENCE s"
