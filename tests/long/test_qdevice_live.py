@@ -29,6 +29,8 @@ def test_it_comes_with_tls(story):
     run(story, "deploy")
     for number in (0, 1):
         assert re.search(r"TLS active:\s+Yes \(client certificate sent\)", tool(story, number))
+        sync = story.nodes[number].run("corosync-cmapctl -g quorum.device.sync_timeout").stdout
+        assert sync.split()[-1] == "10000"  # below the watchdog timeout
     assert "Nothing to change" in run(story, "plan")
 
 

@@ -18,6 +18,11 @@ _PRIORITY_DELAY = 60_000
 _STORAGE_LOSS_LEAST = 30_000
 _FAST_IO_FAIL = 5000  # multipath.conf(5), fast_io_fail_tmo
 SYNC_TIMEOUT = 30_000  # corosync-qdevice(8), sync_timeout
+_SYNC_LEAST = 10_000
+_SYNC_MARGIN = 5000  # crmsh keeps the watchdog timeout this far above sync_timeout
+# With this quorum.device.timeout, a qnetd of any version drops a dead node within 20 s, so before
+# the default token, its consensus and the shortest sync_timeout have passed (qnetd-dpd-timer.c).
+SHORT_DEVICE_TIMEOUT = 5000
 
 
 @immutable
@@ -110,9 +115,23 @@ def _watchdog_fencing(spec: ClusterSpec, derived: int) -> int:
     return max(next((time for time in times if time is not None), 0), derived)
 
 
-def _sync_timeout(spec: ClusterSpec) -> int:
+def fits_sync_timeout(spec: ClusterSpec) -> bool:
+    """Return True if kvmha chooses the qdevice's ``sync_timeout``, to fit the watchdog timeout.
+
+    Of the two, this one gives way, because corosync and SBD take a new value while they run.
+    """
     device = spec.corosync.quorum.device
-    return (device.sync_timeout or SYNC_TIMEOUT) if device.model else 0
+    is_open = device.sync_timeout is None and "corosync" not in spec.as_found
+    return bool(device.model and spec.fencing.sbd) and is_open
+
+
+def _sync_timeout(spec: ClusterSpec) -> int:
+    device, sbd = spec.corosync.quorum.device, spec.fencing.sbd
+    if not (sbd and fits_sync_timeout(spec)):
+        return (device.sync_timeout or SYNC_TIMEOUT) if device.model else 0
+    # The heuristics run within it, by default in its first half.
+    least = max(_SYNC_LEAST, 2 * (device.heuristics.sync_timeout or 0))
+    return min(max(sbd.watchdog_timeout - _SYNC_MARGIN, least), SYNC_TIMEOUT)
 
 
 def _storage_loss(spec: ClusterSpec) -> int:

@@ -134,6 +134,15 @@ def test_a_qdevice_decides_the_race_of_two_nodes():
     assert (timeouts.delay_max, timeouts.priority_delay, timeouts.sync_timeout) == (0, 0, 20_000)
 
 
+@check_all(
+    ("watchdog", "explicit", "expected"),
+    [(15, None, 10), (30, None, 25), (60, None, 30), (5, None, 10), (15, 30_000, 30)],
+)
+def test_the_default_sync_timeout_fits_the_watchdog(watchdog, explicit, expected):
+    cluster = spec(2, watchdog=watchdog * 1000, device=Device(model="net", sync_timeout=explicit))
+    assert derive(cluster).sync_timeout == expected * 1000
+
+
 def test_delays_can_be_said():
     explicit = spec(2, sbd=Sbd(devices=("/dev/x",), delay_max=10_000), priority_delay=0)
     assert (derive(explicit).delay_max, derive(explicit).priority_delay) == (10_000, 0)

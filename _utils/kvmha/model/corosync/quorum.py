@@ -64,10 +64,16 @@ class Device:
     )
     votes: int | None = optional_field("integer", "Number of votes of the device.", 1, minimum=0)
     timeout: int | None = optional_field(
-        "duration", "How long the device may be silent before its votes are dropped.", "10s"
+        "duration",
+        "How long the device may be silent before its votes are dropped. Default: 10s, "
+        "or 5s if kvmha shortens `sync_timeout`.",
+        "10s",
     )
     sync_timeout: int | None = optional_field(
-        "duration", "Device timeout during a membership change.", "30s"
+        "duration",
+        "Device timeout during a membership change. Default: 30s; with SBD, 5s less than "
+        "`watchdog_timeout`, between 10s and 30s.",
+        "30s",
     )
     master_wins: bool | None = optional_field(
         "boolean", "Let the node with the device's vote keep quorum alone.", False

@@ -8,11 +8,11 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
+from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.model.corosync import Corosync
 from kvmha.model.corosync.totem import LinkInterface, RingNode
 from kvmha.model.part import ClusterPart
-from kvmha.model.timeouts import SYNC_TIMEOUT
 from kvmha.stack.corosync import format_conf
 from kvmha.stack.corosync.format_conf import Entry, Section
 from kvmha.stack.corosync.keys import Option, lists, options, scalar, written
@@ -35,7 +35,8 @@ def build(spec: ClusterSpec | ClusterPart, observed: Section | None = None) -> S
 
     What the pillar names under ``corosync`` is set. For a ClusterSpec these are decided too:
     totem's version and name, transport, token, consensus and crypto, the nodelist, quorum's
-    provider and ``two_node``, and that logs go to syslog unless the document says where.
+    provider and ``two_node``, with SBD the timeouts of a qdevice, and that logs go to syslog
+    unless the document says where.
     Everything else is kept, unless ``unmanaged`` is ``remove``.
     """
     builder = _build(spec, observed)
@@ -53,7 +54,9 @@ def hold_sync_timeout(old: Section, new: Section, watchdog: int) -> tuple[str, .
     devices = [
         document.section("quorum").section("device") for document in map(copy.deepcopy, (old, new))
     ]
-    current, desired = (int(device.get("sync_timeout") or SYNC_TIMEOUT) for device in devices)
+    current, desired = (
+        int(device.get("sync_timeout") or timeouts.SYNC_TIMEOUT) for device in devices
+    )
     if not devices[0].get("model") or not current < watchdog * 1000 <= desired:
         return ()
     new.section("quorum").section("device").set("sync_timeout", str(current))
@@ -217,10 +220,22 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
         builder.set("quorum.provider", "corosync_votequorum")
     if corosync.quorum.device.net.algorithm == "lms":  # not the one vote that ffsplit had
         builder.set("quorum.device.votes", None)
+    if timeouts.fits_sync_timeout(spec):
+        _fit_device(builder, spec)
     if corosync.quorum.two_node is None:
         builder.set("quorum.two_node", "1" if _has_two_votes(builder.document, spec) else None)
     builder.keep("logging.to_syslog", "yes")
     builder.keep("logging.timestamp", "on")
+
+
+def _fit_device(builder: _Builder, spec: ClusterSpec) -> None:
+    """Shorten the qdevice's timeouts for as long as the watchdog timeout requires it."""
+    sync, short = timeouts.derive(spec).sync_timeout, str(timeouts.SHORT_DEVICE_TIMEOUT)
+    is_short = sync < timeouts.SYNC_TIMEOUT
+    if is_short or builder.document.section("quorum").section("device").get("timeout") == short:
+        builder.set("quorum.device.sync_timeout", str(sync) if is_short else None)
+        if spec.corosync.quorum.device.timeout is None:
+            builder.set("quorum.device.timeout", short if is_short else None)
 
 
 def implied(document: Section, *, is_old: bool) -> dict[str, str]:

@@ -119,6 +119,8 @@ def _qdevice(spec: ClusterSpec) -> Iterator[Problem]:
             f"{duration(times.sync_timeout)}, so SBD resets every host that loses the SBD disks"
         )
         hint = f"set it to {duration(times.sync_timeout + 5000)}"
+        if spec.corosync.quorum.device.sync_timeout:
+            hint += ", or remove corosync.quorum.device.sync_timeout"
         yield Problem("fencing.sbd.watchdog_timeout", message, hint, "SBD_DISTRUSTS_QDEVICE")
 
 

@@ -1,1 +1,1 @@
-corosync.quorum: {device: {model: net, net: {host: qnetd.example.org, algorithm: lms}}}
+corosync.quorum: {device: {model: net, sync_timeout: 30s, net: {host: qnetd.example.org, algorithm: lms}}}

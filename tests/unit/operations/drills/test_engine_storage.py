@@ -152,7 +152,8 @@ def test_a_return_of_the_array_stands_between_its_hang_and_the_healing(drill):
         drill("own", changes={"drills": [{"name": "own", "proves": "x", "steps": steps}]})
 
 
-QDEVICE = {"device": {"model": "net", "net": {"host": "qnetd.example.org", "algorithm": "lms"}}}
+NET = {"host": "qnetd.example.org", "algorithm": "lms"}
+QDEVICE = {"device": {"model": "net", "sync_timeout": "30s", "net": NET}}
 
 
 @pytest.mark.parametrize(

@@ -100,7 +100,8 @@ def test_what_a_cluster_lacks_is_told(spec, example):
 @pytest.mark.parametrize(("watchdog", "count"), [("15s", 1), ("35s", 0)])
 def test_sbd_disks_are_not_taken_where_sbd_distrusts_the_qdevice(watchdog, count, example, changed):
     """Chaos, seed 205: the plan promised no interruption, and the host was reset."""
-    device = {"model": "net", "net": {"host": "qnetd.example.org", "algorithm": "lms"}}
+    net = {"host": "qnetd.example.org", "algorithm": "lms"}
+    device = {"model": "net", "sync_timeout": "30s", "net": net}
     changes = {"corosync.quorum": {"device": device}, "fencing.sbd.watchdog_timeout": watchdog}
     spec = load(changed(example("lab"), changes))
     reasons = scenarios.lacking(spec, scenarios.all_of(spec)["lose_sbd_disk"])
