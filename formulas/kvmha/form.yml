@@ -491,6 +491,7 @@ kvmha:
       $default: auto
       $help: Protocol of the lock manager (DLM); 'sctp' uses all links. A change stops all VMs. 'auto'
         keeps the protocol of an existing cluster, and selects 'sctp' for a new cluster with several links.
+        Several links over TCP need an explicit 'tcp'.
   libvirt:
     $name: libvirt
     $type: group

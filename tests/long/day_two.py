@@ -57,6 +57,7 @@ def link(story: Story, network: int | None) -> None:
     for number, host in enumerate(story.nodes, 1):
         host.run(_ADDRESSES.format(id=number))
     with edited(story) as pillar:
+        pillar["storage"].setdefault("dlm_protocol", "tcp")  # SCTP would need a stop
         for node in pillar["nodes"]:
             node["links"][1:] = [f"10.0.{network}.{node['id']}"] if network else []
 

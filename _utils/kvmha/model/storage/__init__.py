@@ -111,7 +111,7 @@ class Storage:
         "text",
         "Protocol of the lock manager (DLM); `sctp` uses all links. A change stops all VMs. "
         "`auto` keeps the protocol of an existing cluster, and selects `sctp` for a new cluster "
-        "with several links.",
+        "with several links. Several links over TCP need an explicit `tcp`.",
         default="auto",
         choices=("auto", "tcp", "sctp"),
         example="sctp",

@@ -31,9 +31,8 @@ def check(spec: ClusterSpec, hosts: Hosts, *, window: float) -> list[Problem]:
     return [
         *(problem for node in nodes for problem in _of_host(spec, node, hosts[node.name])),
         *_corosync(spec, hosts),
-        *_sctp(spec, hosts),
+        *_dlm(spec, hosts),
         *_clocks(spec, hosts, window),
-        *_tcp(spec, hosts),
         *check_disks(spec, hosts, without=spared(spec, hosts)),
         *check_initiators(spec, hosts),
         *(capacity.check(spec, _memory(hosts)) or capacity.of_new_cluster(spec, hosts)),
@@ -137,37 +136,32 @@ def _corosync(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
     ]
 
 
-def _dlm(spec: ClusterSpec, hosts: Hosts) -> tuple[set[str], bool | None]:
-    """Return the protocols that DLM uses now, and whether the first node has SCTP, if known."""
-    first = hosts.get(spec.nodes[0].name)
-    return {host.locks_over for host in hosts.values()} - {""}, first.sctp if first else None
+def _dlm(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
+    """Return why DLM cannot use several links. With one link, the hosts report none of this.
 
-
-def _sctp(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
-    """Every node can speak what DLM speaks; a new cluster gets what its first node can."""
-    running, has_sctp = _dlm(spec, hosts)
-    if "sctp" not in running and (running or not has_sctp or not initial(spec)):
-        return []
-    hint = "run `modprobe sctp` there: the module is not installed, or /etc/modprobe.d blocks it"
-    text = "the kernel has no SCTP, which DLM needs to use several links"
-    lacking = (node for node, host in hosts.items() if host.sctp is False)
-    return [Problem(node, text, hint, "DLM_PROTOCOL_MISSING") for node in lacking]
-
-
-def _tcp(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
-    """Return the nodes on which DLM would use TCP and then refuse to start.
-
-    ``auto`` keeps the protocol of a running cluster, and means TCP if the first node has no SCTP.
+    Over TCP, the storage hangs when link 0 fails, because corosync goes on and nobody is fenced.
     """
-    protocol, (running, has_sctp) = spec.storage.dlm_protocol, _dlm(spec, hosts)
-    falls_back = "tcp" in running if running else has_sctp is False
-    if protocol != "tcp" and not (protocol == "auto" and falls_back):
-        return []
-    text = "DLM over TCP with several links needs Linux 6.15 or a backport, which was not found"
-    hint = "set storage.dlm_protocol: sctp, or update the kernel and its DLM module"
-    if has_sctp is False:
-        hint = f"make `modprobe sctp` work on all nodes and {hint}"
-    lacking = (node for node, host in hosts.items() if not host.tcp_over_links)
+    protocol = spec.storage.dlm_protocol
+    running = {host.locks_over for host in hosts.values()} - {""}
+    if protocol == "auto" and not initial(spec):  # the pillar has its own arguments for DLM
+        protocol = min(running, default="")
+    if protocol == "auto" and "tcp" in running:
+        text = "DLM uses TCP, so with several links the shared storage hangs if link 0 fails"
+        hint = (
+            "set it to sctp, and deploy with allow=cluster_stop, which restarts all VMs; or keep "
+            "one link; or set it to tcp to accept the risk"
+        )
+        return [Problem("storage.dlm_protocol", text, hint, "LOCKS_ON_ONE_LINK")]
+    if protocol == "tcp":
+        text = "DLM over TCP with several links needs Linux 6.15 or a backport, which was not found"
+        hint = "set storage.dlm_protocol: sctp, or update the kernel and its DLM module"
+        lacking = [node for node, host in hosts.items() if not host.tcp_over_links]
+    else:
+        text = "the kernel has no SCTP, which DLM needs to use several links"
+        hint = (
+            "run `modprobe sctp` there: the module is not installed, or /etc/modprobe.d blocks it"
+        )
+        lacking = [node for node, host in hosts.items() if protocol and host.sctp is False]
     return [Problem(node, text, hint, "DLM_PROTOCOL_MISSING") for node in lacking]
 
 

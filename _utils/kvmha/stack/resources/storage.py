@@ -22,7 +22,8 @@ def dlm(spec: ClusterSpec, *, sctp: bool = True) -> Resource:
     All nodes have to speak the same protocol, so it is said here and in no file of a node.
     """
     several = any(len(node.links) > 1 for node in spec.nodes)
-    protocol = spec.storage.dlm_protocol.replace("auto", "sctp" if several and sctp else "")
+    default = ("sctp" if sctp else "tcp") if several else ""
+    protocol = spec.storage.dlm_protocol.replace("auto", default)
     return Resource(
         id="dlm",
         agent=controld.AGENT,

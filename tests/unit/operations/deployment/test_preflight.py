@@ -131,17 +131,3 @@ def test_kvm_guest_needs_dev_kvm(example, changed, facts):
         "has no /dev/kvm, required by web1" in line
         for line in texts(preflight.check(spec, hosts(facts), window=1.0))
     )
-
-
-@pytest.mark.parametrize(
-    ("first", "running", "refused"),
-    [(True, "", True), (False, "", False), (True, "tcp", False), (False, "sctp", True)],
-)
-def test_node_without_sctp_is_refused_where_locks_need_it(spec, facts, first, running, refused):
-    """A new cluster gets what its first node can; one that runs keeps what it has."""
-    for node in facts.values():
-        node |= {"sctp": first, "locks_over": ""}
-    facts["ha-host2"]["locks_over"] = running
-    facts["ha-host3"]["sctp"] = False
-    lines = texts(preflight.check(spec, hosts(facts), window=0.0))
-    assert any(line.startswith("ha-host3: the kernel has no SCTP") for line in lines) == refused

@@ -1,4 +1,4 @@
-"""DLM over TCP with several links is refused on the nodes whose kernel cannot start it."""
+"""With several links, DLM uses SCTP unless the pillar chooses TCP; every kernel must have it."""
 
 from __future__ import annotations
 
@@ -9,27 +9,33 @@ from kvmha.operations.deployment import preflight
 from kvmha.stack.pillar import load
 from tests.support.seen import hosts
 
+ONE_LINK = "storage.dlm_protocol: DLM uses TCP"
+
 
 @pytest.mark.parametrize(
-    ("protocol", "running", "sctp", "is_refused"),
+    ("protocol", "running", "lacks", "refusal"),
     [
-        ("tcp", "", True, True),
-        ("tcp", "sctp", True, True),
-        ("auto", "tcp", True, True),  # a second link, or a new node, for a cluster that uses TCP
-        ("auto", "", False, True),
-        ("auto", "", True, False),
-        ("auto", "sctp", True, False),
-        ("sctp", "tcp", True, False),  # the cure
+        ("auto", "tcp", "", ONE_LINK),  # a second link for a cluster that began with one
+        ("sctp", "tcp", "tcp_over_links", ""),  # the cure
+        ("tcp", "tcp", "sctp", ""),  # the user's choice
+        ("tcp", "", "sctp", ""),
+        ("tcp", "", "tcp_over_links", "ha-host1: DLM over TCP"),
+        ("tcp", "sctp", "tcp_over_links", "ha-host1: DLM over TCP"),
+        ("auto", "", "sctp", "ha-host1: the kernel has no SCTP"),
+        ("auto", "sctp", "sctp", "ha-host1: the kernel has no SCTP"),
+        ("sctp", "tcp", "sctp", "ha-host1: the kernel has no SCTP"),
+        ("auto", "", "tcp_over_links", ""),
+        ("auto", "sctp", "tcp_over_links", ""),
     ],
 )
-def test_tcp_needs_a_kernel_that_can(protocol, running, sctp, is_refused, example):
+def test_several_links_need_sctp_or_a_choice(protocol, running, lacks, refusal, example):
     pillar = example("three_node")
     spec = load(pillar | {"storage": pillar["storage"] | {"dlm_protocol": protocol}})
-    common = host_facts(spec) | {"version": "", "corosync": 3, "sctp": sctp}
+    common = host_facts(spec) | {"version": "", "corosync": 3, "sctp": True}
     facts = {
-        "ha-host1": common | {"locks_over": running, "tcp_over_links": True},
-        "ha-host2": common | {"locks_over": "", "tcp_over_links": False},
+        "ha-host1": common | {"locks_over": ""} | ({lacks: False} if lacks else {}),
+        "ha-host2": common | {"locks_over": running},
     }
     lines = [str(problem) for problem in preflight.check(spec, hosts(facts), window=0)]
-    refused = [line.partition(":")[0] for line in lines if "DLM over TCP" in line]
-    assert refused == (["ha-host2"] if is_refused else [])
+    found = [line[: len(refusal) or None] for line in lines if "DLM" in line]
+    assert found == ([refusal] if refusal else [])
