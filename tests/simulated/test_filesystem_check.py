@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from kvmha.operations.cluster.filesystem_check.fsck import Outcome
 from tests.simulated.simulated_world import Minion
 
 CHECK = "check_filesystem vmstore confirm=vmstore"
@@ -39,6 +40,15 @@ def test_an_earlier_fsck_prevents_both_a_mount_and_a_repair(held, monkeypatch, o
     monkeypatch.setattr(Minion, "filesystem_check__use", use)
     assert "ha-host3: vmstore is open in fsck" in str(held.type(f"{CHECK} {option}").problems)
     assert "/srv/vmstore/damage" in held.cluster.files
+    assert not hosts_with(held, "fs-vmstore")
+
+
+def test_a_repair_that_never_began_is_reported_with_its_reason(held, monkeypatch):
+    reason = "fsck.ocfs2: Cluster stack specified does not match the one currently running"
+    outcome = Outcome(0, (reason,), is_clean=False, has_finished=False)
+    monkeypatch.setattr(Minion, "filesystem_check__run_fsck", lambda *_, **__: outcome)
+    problems = str(held.type(f"{CHECK} repair=True allow=data_loss").problems)
+    assert "vmstore is not repaired" in problems and reason in problems
     assert not hosts_with(held, "fs-vmstore")
 
 

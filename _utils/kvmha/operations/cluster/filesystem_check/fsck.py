@@ -7,7 +7,7 @@ import re
 import shlex
 import time
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -24,6 +24,17 @@ _SECONDS = 14 * 24 * 3600  # a repair that is cut short can do more harm than an
 _LINES = 12  # of the output, in a result
 _ROUTINE = re.compile(r"Pass \d|Phase \d|Starting |- |\w+ completed in |All passes succeeded")
 _OCFS2_QUESTION = re.compile(r"\[[A-Z0-9_]+\] ")
+_UNCORRECTED, _OPERATIONAL_ERROR = 4, 8  # fsck(8)
+_GFS2_UNLINKED = re.compile(r"Block \d+ \S+ bitmap says 2 \S+ but FSCK saw 0 ")
+# fsck.gfs2 -n takes the blocks of an unlinked inode for free, and so doubts all counts: pass5.c.
+# Its "Unlinked inode found" is not here, because that marks an inode with bad blocks: pass1.c.
+_GFS2_HARMLESS = re.compile(
+    r"Block \d+ \S+ bitmap says [12] \S+ but FSCK saw 0 |Bitmap at block .* left inconsistent"
+    r"|RG #.* count inconsistent|Resource group counts left|The statfs file (is wrong|was not)"
+    r"|(Current|Calculated) statfs values|(blocks|free|dinodes): +\d"
+    r"|Initializing fsck|Validating resource group|Level 1 resource group|\(level 1 passed"
+    r"|Reconciling bitmaps|fsck.gfs2 complete|.* percent complete"
+)
 _XFS_DIRTY_LOG = 2
 # In a namespace of its own, where neither Pacemaker nor a VM can see the mount.
 _REPLAY = ("unshare", "--mount", "sh", "-c", 'mount -t xfs "$0" /tmp && umount /tmp')
@@ -31,11 +42,16 @@ _REPLAY = ("unshare", "--mount", "sh", "-c", 'mount -t xfs "$0" /tmp && umount /
 
 @immutable
 class Outcome:
-    """A program's exit status and last lines, and whether it has found nothing wrong."""
+    """A program's exit status and last lines, and whether it has found nothing wrong.
+
+    ``has_unlinked`` means that a clean GFS2 has deleted files whose space is not free yet.
+    """
 
     status: int
     lines: tuple[str, ...]
     is_clean: bool
+    has_finished: bool = True
+    has_unlinked: bool = False
 
 
 def log_of(filesystem: Filesystem) -> Path:
@@ -81,15 +97,28 @@ def _run(runner: Runner, filesystem: Filesystem, command: Sequence[str]) -> Outc
         start = os.fstat(log.fileno()).st_size
     logged = ["sh", "-c", 'exec "$@" >> "$0" 2>&1', str(path), *argv]
     status = runner.run(logged, ok=None, timeout=_SECONDS).returncode
-    last: deque[str] = deque(maxlen=_LINES)
-    has_asked = has_finished = False
     with files.reading(path) as log:
         log.seek(start)
-        for line in (raw.decode(errors="replace").strip() for raw in log):
-            has_asked |= bool(_OCFS2_QUESTION.match(line))
-            has_finished |= line == "All passes succeeded."
-            if line and not _ROUTINE.match(line):
-                last.append(printable.short(line, 200))
+        # A carriage return ends a line of progress.
+        parts = (part for raw in log for part in raw.decode(errors="replace").split("\r"))
+        return _outcome(filesystem.type, status, filter(None, map(str.strip, parts)))
+
+
+def _outcome(kind: str, status: int, lines: Iterable[str]) -> Outcome:
+    last: deque[str] = deque(maxlen=_LINES)
+    has_asked = has_passed = has_unlinked = has_findings = False
+    for line in lines:
+        has_asked |= bool(_OCFS2_QUESTION.match(line))
+        has_passed |= line == "All passes succeeded."
+        has_unlinked |= bool(_GFS2_UNLINKED.match(line))
+        if not _ROUTINE.match(line):
+            has_findings |= not _GFS2_HARMLESS.match(line)
+            last.append(printable.short(line, 200))
+    if kind == "gfs2" and status == _UNCORRECTED and has_unlinked and not has_findings:
+        return Outcome(status, tuple(last), is_clean=True, has_unlinked=True)
     # fsck.ocfs2 exits with 0 whatever it has found, and also if it could not begin a repair.
-    is_trusted = filesystem.type != "ocfs2" or (has_finished and not has_asked)
-    return Outcome(status, tuple(last), is_clean=status == 0 and is_trusted)
+    if kind == "ocfs2":
+        is_clean = status == 0 and has_passed and not has_asked
+        return Outcome(status, tuple(last), is_clean, has_finished=has_passed)
+    has_finished = status == 0 if kind == "xfs" else 0 <= status < _OPERATIONAL_ERROR
+    return Outcome(status, tuple(last), status == 0, has_finished)

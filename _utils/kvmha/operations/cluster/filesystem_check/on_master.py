@@ -104,15 +104,20 @@ def _fsck(job: Job, filesystem: Filesystem, checker: str, change: Change) -> Pla
     log = f"{log_of(filesystem)} on {checker}"
     job.master.progress(f"  the output is in {log}")
     outcome = job.ask(checker, on_node.run_fsck, name, is_repair)
-    if is_repair:
+    if is_repair and outcome.has_finished:
         return Plan((change,), notes=(f"the repairs are listed in {log}",))
     if outcome.is_clean:
-        return Plan((change,), notes=(f"{name} has passed the check",))
+        unlinked = "; GFS2 frees the space of some deleted files later"
+        note = f"{name} has passed the check{unlinked if outcome.has_unlinked else ''}"
+        return Plan((change,), notes=(note,))
     again = partial(command_line, "check_filesystem", name, f"confirm={name}")
+    verdict, step = f"{name} has failed the check", "To repair it, which may delete damaged files"
+    if is_repair:
+        verdict, step = f"fsck has given up: {name} is not repaired", "Fix that cause, then"
     lines = [
-        f"{name} has failed the check, and stays unmounted. From {log}:",
+        f"{verdict}, and stays unmounted. From {log}:",
         *(f"  {line}" for line in outcome.lines),
-        f"To repair it, which may delete damaged files: {again('repair=True', 'allow=data_loss')}",
+        f"{step}: {again('repair=True', 'allow=data_loss')}",
         f"To mount it as it is: {again('end=True')}",
         "If a repair does not help, see docs/how-to/check-filesystem.md",
     ]

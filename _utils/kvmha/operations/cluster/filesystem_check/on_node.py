@@ -16,6 +16,7 @@ from kvmha.stack.disks.openers import opener
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.storage import storage
+from kvmha.stack.storage.ocfs2 import ocfs2
 from kvmha.stack.vms import lock
 from kvmha.stack.vms.tasks.record import is_blocking
 
@@ -68,4 +69,8 @@ def run_fsck(here: NodeContext, name: str, repair: bool) -> fsck.Outcome:
     if found := use(here, name):
         raise KvmhaError(f"{name} is {found}")
     filesystem = storage.filesystem(here.cluster, name)
-    return (fsck.repair if repair else fsck.check)(here.runner, filesystem)
+    if not repair:
+        return fsck.check(here.runner, filesystem)
+    if filesystem.type == "ocfs2" and here.cluster.storage.needs_dlm(filesystem):
+        ocfs2.ready_kernel(here.runner)  # a mount does that, and there was none since a reboot
+    return fsck.repair(here.runner, filesystem)

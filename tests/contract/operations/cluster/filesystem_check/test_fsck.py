@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
+import re
 import subprocess
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -14,6 +17,7 @@ from kvmha.core.runner import Runner
 from kvmha.model.storage import Filesystem, Storage
 from kvmha.operations.cluster.filesystem_check import fsck, on_node
 from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.storage.ocfs2 import ocfs2
 from tests.support.real import disks
 
 MKFS = {
@@ -72,8 +76,49 @@ def test_a_check_finds_damage_and_writes_nothing_and_a_repair_removes_it(make, k
     found = fsck.check(runner, filesystem)
     assert not found.is_clean and " 9" in "".join(found.lines), found
     assert checksum(filesystem) == before
-    fsck.repair(runner, filesystem)
+    assert fsck.repair(runner, filesystem).has_finished
     assert fsck.check(runner, filesystem).is_clean
+
+
+@pytest.mark.parametrize("kind", MKFS)
+def test_a_repair_that_cannot_open_the_disk_has_not_finished(make, kind):
+    filesystem = make(kind)
+    with ExitStack() as stack:
+        stack.callback(os.close, os.open(filesystem.device, os.O_RDONLY | os.O_EXCL))
+        outcome = fsck.repair(Runner(), filesystem)
+    assert not outcome.has_finished and outcome.lines
+
+
+@pytest.mark.parametrize("stack", ["pcmk", "o2cb"])
+def test_the_repair_of_ocfs2_selects_the_stack_first(make, monkeypatch, stack):
+    filesystem, has_begun = make("ocfs2"), []
+    monkeypatch.setattr(on_node, "is_held", lambda *_: True)
+    monkeypatch.setattr(
+        ocfs2, "ready_kernel", lambda _: has_begun.append(fsck.log_of(filesystem).exists())
+    )
+    storage = Storage(filesystems=(filesystem,))
+    storage = replace(storage, ocfs2=replace(storage.ocfs2, stack=stack))
+    here = NodeContext(Runner(), SimpleNamespace(storage=storage), "a")
+    assert on_node.run_fsck(here, "store", repair=True).has_finished
+    assert has_begun == ([False] if stack == "pcmk" else [])
+
+
+def test_a_gfs2_passes_if_an_unlinked_inode_is_its_only_finding(make):
+    filesystem = make("gfs2")
+
+    def edit(*words):
+        return disks.run("gfs2_edit", "-p", *map(str, words), filesystem.device)
+
+    group = re.findall(r"RG #\d+ located at: (\d+)", edit("rgs"))[-1]
+    edit(16000, "blockalloc", 2)  # the inode, and a block of its data
+    edit(16001, "blockalloc", 1)
+    for name, more in {"rg_free": -2, "rg_dinodes": 1}.items():
+        edit(group, "field", name, int(edit(group, "field", name)) + more)
+    edit(group, "field", "rg_crc", 0)  # none
+    outcome = fsck.check(Runner(), filesystem)
+    assert (outcome.status, outcome.is_clean, outcome.has_unlinked) == (4, True, True), outcome
+    damage(filesystem)
+    assert not fsck.check(Runner(), filesystem).is_clean
 
 
 @pytest.mark.parametrize("kind", MKFS)
