@@ -1314,7 +1314,7 @@ read_status() {
 # Succeeds if the node $1 has failed, and has rejoined unfenced. It may have left again.
 has_returned() { ((dlm[${1}_need_fencing] && dlm[${1}_add_time] >= dlm[${1}_fail_monotime])); }
 
-# Sets "NODE_ID_accepted" in `dlm`. The status does not tell a restarted node from a merged one,
+# Sets "NODE_ID_accepted" in `dlm`. In the status, a restarted node looks like a merged one,
 # but only a node without locks has its protocol saved: receive_protocol in daemon_cpg.c.
 read_log() {
     local line output IFS=$'\n'

@@ -25,11 +25,11 @@ _LINES = 12  # of the output, in a result
 _ROUTINE = re.compile(r"Pass \d|Phase \d|Starting |- |\w+ completed in |All passes succeeded")
 _OCFS2_QUESTION = re.compile(r"\[[A-Z0-9_]+\] ")
 _UNCORRECTED, _OPERATIONAL_ERROR = 4, 8  # fsck(8)
-_GFS2_UNLINKED = re.compile(r"Block \d+ \S+ bitmap says 2 \S+ but FSCK saw 0 ")
+_GFS2_UNLINKED = re.compile(r"Block \d+ \S+ bitmap \w+ 2 \S+ but FSCK saw 0 ")
 # fsck.gfs2 -n takes the blocks of an unlinked inode for free, and so doubts all counts: pass5.c.
 # Its "Unlinked inode found" is not here, because that marks an inode with bad blocks: pass1.c.
 _GFS2_HARMLESS = re.compile(
-    r"Block \d+ \S+ bitmap says [12] \S+ but FSCK saw 0 |Bitmap at block .* left inconsistent"
+    r"Block \d+ \S+ bitmap \w+ [12] \S+ but FSCK saw 0 |Bitmap at block .* left inconsistent"
     r"|RG #.* count inconsistent|Resource group counts left|The statfs file (is wrong|was not)"
     r"|(Current|Calculated) statfs values|(blocks|free|dinodes): +\d"
     r"|Initializing fsck|Validating resource group|Level 1 resource group|\(level 1 passed"
