@@ -50,18 +50,17 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
     """
     nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
-    # The nodes cannot resolve ``auto`` yet: the master records it after the plan.
-    locking = "virtlockd" if members.awaits_leases(master.config_folder, cluster) else ""
-    seen = _when_idle(nodes, cluster, needed, locking)
+    seen = _when_idle(nodes, cluster, needed, "")
     unheard = [problem.place for problem in seen.failures if problem.code == "NODE_SILENT"]
     stale = [problem.place for problem in seen.failures if problem.place not in unheard]
     stale += [node for node, it in seen.answers.items() if it.code != fingerprint.fingerprint()]
     if stale:
         master.sync(cluster, stale)
-        seen = _when_idle(nodes, cluster, needed, locking, unheard)
-    master.run.begins_leases = bool(locking) and default_leases.can_begin(cluster, seen.answers)
-    if locking and not master.run.begins_leases:
         seen = _when_idle(nodes, cluster, needed, "", unheard)
+    awaits_leases = members.awaits_leases(master.config_folder, cluster)
+    master.run.begins_leases = awaits_leases and default_leases.can_begin(cluster, seen.answers)
+    if master.run.begins_leases:  # the nodes learn that from the master's record, after the plan
+        seen = _when_idle(nodes, cluster, needed, "virtlockd", unheard)
     master.run.in_use = seen.in_use
     master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))
     return seen

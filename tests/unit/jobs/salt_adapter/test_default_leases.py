@@ -82,7 +82,7 @@ def test_a_new_cluster_is_previewed_and_built_with_leases_and_keeps_them(deploy,
     assert deploy(example("lab")) == "vmstore"
     nodes.run("web1", "stranger")
     assert deploy(example("lab")) == "vmstore"
-    assert nodes.locking == ["virtlockd", ""]
+    assert nodes.locking == ["", "virtlockd", ""]
 
 
 @pytest.fixture
@@ -114,7 +114,7 @@ def test_a_running_cluster_gets_leases_once_it_can(first, deploy, plan, nodes, l
     nodes.run("web1")
     assert "master:locking[alpha]" in [it["address"] for it in plan(lab())["plan"]]
     assert deploy(lab()) == "vmstore"
-    assert nodes.locking == ["", "virtlockd", "virtlockd"]
+    assert nodes.locking == ["", *["", "virtlockd"] * 2]
     assert "master:locking[alpha]" not in [it["address"] for it in plan(lab())["plan"]]
 
 

@@ -42,7 +42,7 @@ def test_nodes_are_asked_once_and_the_masters_part_has_its_place(plan, nodes):
     assert nodes.asked == ["survey"]
     assert data["result"] is True, data["problems"]
     assert [line.partition(" ")[0] for line in data["changed"]] == [
-        *("master:", "master:", "master:", "all", "cluster:")
+        *("master:", "master:", "all", "cluster:")
     ]
     assert data["impact"][0].startswith("once web1 runs, its host is fenced")
 
