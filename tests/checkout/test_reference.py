@@ -89,6 +89,7 @@ def test_every_code_of_the_status_is_on_its_page():
         ),
         *(
             "operations/deployment/cluster_plan.py",
+            "operations/deployment/default_leases.py",
             "operations/deployment/system_plan.py",
             "operations/deployment/running_vms.py",
         ),

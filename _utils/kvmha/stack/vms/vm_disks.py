@@ -235,11 +235,6 @@ def _state(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk, path: str) -> 
     return state
 
 
-def is_recorded(spec: ClusterSpec, vm: Vm, disk: Disk) -> bool:
-    """Return True if a run has begun to write the volume or device ``disk``."""
-    return bool(_entry(spec, vm, disk))
-
-
 def _entry(spec: ClusterSpec, vm: Vm, disk: Disk) -> dict[str, Any]:
     """Return what the record says of ``disk``."""
     return dict(_read_record(spec, vm).disks.get(disk.place, {}))

@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from kvmha.core import files, records
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Result, Runner
@@ -31,7 +32,7 @@ from kvmha.stack.storage.growth.layers import physical_volumes
 from kvmha.stack.storage.lvm import desired as lvm_desired
 from kvmha.stack.storage.lvm import format_report
 from kvmha.stack.storage.lvm.format_report import Report
-from kvmha.stack.vms import vm_disks
+from kvmha.stack.vms.domain.desired_disks import RECORD, Written
 
 UNREAD = Report()
 _LONG = 600.0  # seconds: a command waits for DLM to recover from a node's death
@@ -131,8 +132,11 @@ def _has_existed(runner: Runner, spec: ClusterSpec, desired: LogicalVolume) -> b
     if root.xpath("configuration/resources//primitive[@id=$id]", id=identity(desired)):
         return True
     cluster = housed(spec)
-    disks = ((vm, disk) for vm in cluster.vms for disk in vm.disks if disk.volume == desired.name)
-    return any(vm_disks.is_recorded(cluster, vm, disk) for vm, disk in disks)
+    users = (vm for vm in cluster.vms if any(disk.volume == desired.name for disk in vm.disks))
+    paths = (Path(cluster.folder_of(vm), RECORD) for vm in users)
+    # The VM's own plan reports a damaged record.
+    written = (records.parse_cache(Written, files.read(it), it) for it in paths)
+    return any(record and desired.name in record.disks for record in written)
 
 
 def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
