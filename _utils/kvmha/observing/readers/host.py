@@ -9,17 +9,19 @@ from typing import Any
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.model import devices
+from kvmha.model import devices, volumes
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync.node_key import key_in_use
-from kvmha.stack.disks import identity
+from kvmha.stack.disks import blockdev, identity
+from kvmha.stack.disks.openers import opener
 from kvmha.stack.fencing import watchdog
 from kvmha.stack.host import host, kernel
 from kvmha.stack.storage.iscsi import iscsi
 from kvmha.stack.storage.lockspaces import locks_over
 from kvmha.stack.storage.multipath.paths import single_paths
 from kvmha.stack.vms import processes as vm_processes
-from kvmha.stack.vms.libvirt.desired import QEMU_CONF, uses_virtlockd
+from kvmha.stack.vms.libvirt import configuration
+from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, accepts_leases, uses_virtlockd
 
 _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain while it runs
 
@@ -38,20 +40,29 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "in_use": in_use(),
         "was_node": host.was_node(),
         "key": key_in_use(spec),
-        "leases": _has_leases(),
+        **_leases(spec),
+        "domains": configuration.domains(),
         **_mount_points(spec),
         **disks(spec),
+        "open_volumes": _open_volumes(spec),
         "addresses": [address for address in links if host.has_address(address)],
         **(watchdog.facts(sbd) if sbd else {}),
         **({"sctp": kernel.speaks_sctp(), "locks_over": locks_over()} if over_links else {}),
     }
 
 
-def _has_leases() -> bool:
+def _leases(spec: ClusterSpec) -> dict[str, bool]:
     try:
-        return uses_virtlockd(files.read(QEMU_CONF) or "")
+        qemu, lockd = files.read(QEMU_CONF) or "", files.read(LOCKD_CONF) or ""
+        return {"leases": uses_virtlockd(qemu), "accepts_leases": accepts_leases(spec, qemu, lockd)}
     except (KvmhaError, OSError):  # libvirt's own plan reports why
-        return False
+        return {"leases": False, "accepts_leases": False}
+
+
+def _open_volumes(spec: ClusterSpec) -> dict[str, str]:
+    """Return the users of each logical volume that the pillar removes, by its path."""
+    paths = (volumes.path(it.name) for it in volumes.volumes(spec) if not it.present)
+    return {path: use for path in paths if (use := opener(path) or blockdev.in_use(path))}
 
 
 def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:
