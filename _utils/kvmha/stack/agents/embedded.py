@@ -1797,6 +1797,15 @@ ring_runs() {
     [[ $tokens != "$tokens_then" ]]
 }
 
+await_token() {
+    local now
+    read_uptime
+    until ring_runs; do
+        if ! is_before $((now + PATIENCE + 2)); then return 1; fi
+        pause 0.3
+    done
+}
+
 # -- SBD -----------------------------------------------------------------------------------------
 
 reads() { [[ $(dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct 2>&1) == '1+0 '* ]]; }
@@ -1884,7 +1893,7 @@ while true; do
         enter restoring "the announcement has ended"
         if restore; then break; fi
     elif disks_are_lost; then
-        if is_long && ! ring_runs; then
+        if is_long && ! await_token; then
             enter endangered "the SBD disks are lost; if the network is too, sbd resets this host"
         else
             suspend "this host cannot read its SBD disks"

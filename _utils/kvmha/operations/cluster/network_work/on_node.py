@@ -26,6 +26,9 @@ _PROPERTIES = (
     "RestartPreventExitStatus=0",
     "RefuseManualStop=1",
     f"ExecStopPost=/bin/rm -f {AWAITED}",  # nobody waits for a host that has shut down
+    # When the SBD disks stall, the program must release its guard before the watchdog fires.
+    "Nice=-20",
+    "CPUWeight=10000",
 )
 
 
