@@ -75,7 +75,7 @@ def roots(release: str) -> Path:
     packages = recipe.release(release)
     suite = packages.suite
     shelf = recipe.SHELF_PACKAGES + packages.nas_packages
-    suse = [HERE / "suse.sh", HERE.parent / "suse.py"] if packages.sles else []
+    suse = [*sorted(HERE.glob("suse*.sh")), HERE.parent / "suse.py"] if packages.sles else []
     key = cache.digest(
         release, recipe.BASE_PACKAGES, packages.host_packages, packages.cluster_packages,
         shelf, recipe.DISABLED_UNITS,

@@ -66,6 +66,7 @@ TEXTS = (
     ("virtqemud-admin.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd-admin.socket"),
     ("virtproxyd-tcp.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd-tcp.socket"),
 )
+_PACEMAKER_TOOLS = {"/usr/sbin/crm_mon", "/usr/sbin/crm_simulate"}
 USERS = "system-user-cluster"  # the package that brings the users and groups of the others
 
 _HEAD = """\
@@ -130,8 +131,8 @@ class Package:
         return {self.name, *(name for group in _names(self.provides) for name in group)}
 
 
-def repack(root: Path, out: Path) -> None:
-    """Make RPMs of what dpkg has installed in ``root`` beyond ``out``/bare.tar.
+def repack(root: Path, out: Path, sles: str) -> None:
+    """Make RPMs for version ``sles`` of what dpkg has installed in ``root`` beyond bare.tar.
 
     They take the place of Debian's packages in the repository ``out``/apt. Files in ``root`` move
     to where SUSE has them, and its RPM database gets the packages.
@@ -141,7 +142,7 @@ def repack(root: Path, out: Path) -> None:
         files.make_folder(bare)
         known = ["./var/lib/dpkg", "./etc/passwd", "./etc/group"]
         _run("tar", "-C", bare, "-xf", out / "bare.tar", *known)
-        files.write(work / "packages.spec", _spec(bare, root, work))
+        files.write(work / "packages.spec", _spec(bare, root, work, sles))
         places = {"_rpmdir": out / "apt", "_topdir": work}
         _run(
             "rpmbuild", "-bb", "--noclean", "--quiet", f"--buildroot={root}",
@@ -156,7 +157,7 @@ def repack(root: Path, out: Path) -> None:
     )  # fmt: skip
 
 
-def _spec(bare: Path, root: Path, work: Path) -> str:
+def _spec(bare: Path, root: Path, work: Path, sles: str) -> str:
     base = installed(bare)
     new = sorted(set(installed(root)) - set(base), key=lambda each: each.name)
     real = {each.suse_name for each in new}
@@ -169,6 +170,8 @@ def _spec(bare: Path, root: Path, work: Path) -> str:
         paths |= (made := _generated(root, paths, known))
         known |= made
         paths = _as_suse(root, paths)
+        if sles.startswith("15."):
+            paths |= as_pacemaker_2_0(root, paths)
         files.write(work / f"{package.name}.files", "".join(_lines(root, paths)) or _NOTHING)
         spec.append(_described(package, requires(package, base, new), work))
         spec.append(_script(package.suse_name, paths))
@@ -229,6 +232,16 @@ def _generated(root: Path, paths: set[str], known: set[str]) -> set[str]:
 def _as_suse(root: Path, paths: Iterable[str]) -> set[str]:
     """Move files to where SUSE has them, in name and in text; return their new paths."""
     return {_moved(root, path) for path in paths}
+
+
+def as_pacemaker_2_0(root: Path, paths: set[str]) -> set[str]:
+    """Make Pacemaker's tools among ``paths`` print what those of SLES 15 do; return new paths."""
+    stand_in = Path(__file__).parent / "image/suse_pacemaker.sh"
+    tools = paths & _PACEMAKER_TOOLS
+    for path in tools:
+        Path(f"{root}{path}").rename(f"{root}{path}.debian")
+        files.copy(stand_in, Path(f"{root}{path}"), mode=0o755)
+    return {f"{path}.debian" for path in tools}
 
 
 def _moved(root: Path, path: str) -> str:
@@ -346,7 +359,7 @@ def _meta(name: str, relations: list[str]) -> str:
 
 if __name__ == "__main__":  # a hook of mmdebstrap's, after prepared.sh
     tree, made = sys.argv[1], Path(os.environ["OUT"])
-    repack(Path(tree), made)
+    repack(Path(tree), made, os.environ["SLES"])
     left_out = (*("proc", "sys", "dev", "run", "tmp/*"), "var/cache/apt/archives/*.deb",
                 "var/lib/apt/lists/*", "etc/apt/sources.list.d/*")  # fmt: skip
     _run("tar", "-C", tree, "--numeric-owner", "--xattrs", "-cf", made / "prepared.tar",

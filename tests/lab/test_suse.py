@@ -55,7 +55,7 @@ def repacked(tmp_path: Path) -> Path:
         groups.write("haclient:x:109:\n")
     (root / "etc/default/dlm").chmod(0o640)
     (tmp_path / "apt").mkdir()
-    suse.repack(root, tmp_path)
+    suse.repack(root, tmp_path, "15.7")
     return tmp_path / "apt"
 
 

@@ -13,7 +13,7 @@ from kvmha.core.values import timestamp
 from kvmha.stack.agents.state import NO_STARTS, POWEROFF, SICK
 from kvmha.stack.pacemaker.cib.history import FailedMigration
 from kvmha.stack.pacemaker.cib.read import number
-from kvmha.stack.pacemaker.format_tools import resource_of
+from kvmha.stack.pacemaker.format_tools import agent_of, resource_of
 
 
 class Resource(TypedDict):
@@ -226,7 +226,7 @@ def _resource(item: Any) -> Resource:
         "id": item.get("id"),
         "clone": around.get("clone"),
         "group": around.get("group"),
-        "agent": item.get("resource_agent"),
+        "agent": agent_of(item) or None,
         "role": item.get("role"),
         "nodes": [node.get("name") for node in item.iterfind("node")],
         "active": item.get("active") == "true",

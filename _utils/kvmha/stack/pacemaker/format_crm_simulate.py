@@ -16,6 +16,7 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Placement
+from kvmha.stack.pacemaker.format_tools import agent_of
 
 _FENCER = "stonith:"
 _FENCE = re.compile(r"fence \((?P<action>.*)\)", re.IGNORECASE)
@@ -86,7 +87,7 @@ def actions(root: Any) -> tuple[Action, ...]:
 
 
 def _actions(root: Any) -> Iterator[Action]:
-    fencers = _resources_of_agent(root, _FENCER)
+    fencers = resources_of_agent(root, _FENCER)
     for element in root.iterfind("actions/*"):
         if element.tag == "node_action":
             yield _node_action(element)
@@ -199,13 +200,13 @@ def _cloned_resources(root: Any) -> set[str]:
 def expected_of(root: Any, agents: tuple[str, ...]) -> frozenset[str]:
     """Return the resources of ``agents`` that would run in the end."""
     places = expected(root)
-    return frozenset(name for name in _resources_of_agent(root, agents) if places.get(name))
+    return frozenset(name for name in resources_of_agent(root, agents) if places.get(name))
 
 
-def _resources_of_agent(root: Any, agent: str | tuple[str, ...]) -> frozenset[str]:
+def resources_of_agent(root: Any, agent: str | tuple[str, ...]) -> frozenset[str]:
     """Return the resources of a simulation whose agent's name begins with ``agent``."""
     return frozenset(
-        resource.get("id", "")
+        _without_instance(resource.get("id"))
         for resource in root.iterfind("cluster_status//resource")
-        if resource.get("resource_agent", "").startswith(agent)
+        if agent_of(resource).startswith(agent)
     )

@@ -77,7 +77,7 @@ def plan(
     names = [vm for vm in vms if not hosts or hosts.get(vm) == here.node]
     todo = Plan.joined(backup.plan(here, vm, full=full) for vm in names)
     resources = pacemaker.status(here.runner)["resources"]
-    stock = {it["id"] for it in resources if (it["agent"] or "").replace("::", ":") == STOCK}
+    stock = {it["id"] for it in resources if it["agent"] == STOCK}
     text = (
         "has the distribution's agent until a deployment: a migration during its backup restarts it"
     )

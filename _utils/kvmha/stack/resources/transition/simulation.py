@@ -13,7 +13,7 @@ from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
 from kvmha.stack.pacemaker.cib.marks import TARGETS
-from kvmha.stack.resources.domains import AGENTS
+from kvmha.stack.resources.domains import AGENTS, configs
 from kvmha.stack.resources.transition import consequences, services, steering
 from kvmha.stack.resources.transition.proposal import Proposal
 
@@ -172,12 +172,20 @@ def losses(runner: Runner, text: str) -> dict[str, list[str]]:
 
     What does not run anyway does not count. It heeds all the scheduler does: utilization,
     constraints, priorities, nodes that are in standby. One program, and one for each node that
-    is up. Raises KvmhaError as ``simulate`` does.
+    is up. Raises KvmhaError as ``simulate`` does, and if the simulation omits a VM of the CIB.
     """
-    nodes = _members(cib.parse(text))
+    root = cib.parse(text)
+    nodes = _members(root)
     if not nodes:
         return {}
-    running = crm_simulate.expected_of(simulate(runner, text), AGENTS)
+    with_all = simulate(runner, text)
+    if unseen := configs(root).keys() - crm_simulate.resources_of_agent(with_all, AGENTS):
+        raise KvmhaError(
+            f"crm_simulate does not list {', '.join(sorted(unseen))} as VMs",
+            hint="check the configuration with crm_verify --live-check; if it is valid, report "
+            "this with the output of crm_simulate --live-check --output-as=xml",
+        )
+    running = crm_simulate.expected_of(with_all, AGENTS)
     return {
         node: sorted(
             running - crm_simulate.expected_of(simulate(runner, with_down(text, node)), AGENTS)
