@@ -41,10 +41,13 @@ EMPTY = {
     "ocfs2-kmp-default": (),
     "ocfs2-tools-o2cb": ("ocfs2-tools",),
 }
-PATTERNS = {
-    "ha_sles": ("cluster-glue", "corosync", "libdlm", "pacemaker", "pacemaker-cli",
-                "resource-agents", "sbd"),
-}  # fmt: skip
+# Packages that no other one requires and no image has, with the paths that they take from others.
+APART = {
+    "libvirt-daemon-driver-nwfilter": r"/libvirt_driver_nwfilter\.so$",
+    "libvirt-daemon-proxy": r"/virtproxyd[-.]",
+}
+# They require nothing, because the content of SUSE's is not known.
+PATTERNS = ("ha_sles",)
 # Where SUSE has files: replaced in names and in the texts that speak of them.
 PLACES = (
     (r"/etc/default/", "/etc/sysconfig/"),
@@ -135,7 +138,7 @@ def repack(root: Path, out: Path, sles: str) -> None:
     """Make RPMs for version ``sles`` of what dpkg has installed in ``root`` beyond bare.tar.
 
     They take the place of Debian's packages in the repository ``out``/apt. Files in ``root`` move
-    to where SUSE has them, and its RPM database gets the packages.
+    to where SUSE has them, and its RPM database gets the packages, except those in APART.
     """
     with tempfile.TemporaryDirectory() as name:
         bare, work = Path(name, "bare"), Path(name)
@@ -151,10 +154,9 @@ def repack(root: Path, out: Path, sles: str) -> None:
     for package in (out / "apt").glob("*.deb"):
         files.remove(package)
     _index(out / "apt")
-    _run(
-        "rpm", "--root", root, "--dbpath", "/var/lib/rpm", "-i", "--justdb", "--nodeps",
-        "--noscripts", *(out / "apt").glob("*/*.rpm"),
-    )  # fmt: skip
+    rpm = ("rpm", "--root", root, "--dbpath", "/var/lib/rpm")
+    _run(*rpm, "-i", "--justdb", "--nodeps", "--noscripts", *(out / "apt").glob("*/*.rpm"))
+    _run(*rpm, "-e", "--nodeps", "--noscripts", *APART)
 
 
 def _spec(bare: Path, root: Path, work: Path, sles: str) -> str:
@@ -165,6 +167,7 @@ def _spec(bare: Path, root: Path, work: Path, sles: str) -> str:
     spec = [_HEAD, *map(_empty, empty), *map(_pattern, PATTERNS), _users(bare, root)]
     shared = set().union(*(_listed(root, each) for each in base))
     known = shared.union(*(_listed(root, each) for each in new))
+    apart = {name: set[str]() for name in APART}
     for package in new:
         paths = _listed(root, package) - shared
         paths |= (made := _generated(root, paths, known))
@@ -172,10 +175,32 @@ def _spec(bare: Path, root: Path, work: Path, sles: str) -> str:
         paths = _as_suse(root, paths)
         if sles.startswith("15."):
             paths |= as_pacemaker_2_0(root, paths)
-        files.write(work / f"{package.name}.files", "".join(_lines(root, paths)) or _NOTHING)
-        spec.append(_described(package, requires(package, base, new), work))
-        spec.append(_script(package.suse_name, paths))
+        for name, pattern in APART.items():
+            taken = {it for it in paths if name == package.name or re.search(pattern, it)}
+            apart[name] |= taken
+            paths -= taken
+        if package.name not in APART:
+            needed = [name for name in requires(package, base, new) if name not in APART]
+            spec.append(_packed(package, needed, root, paths, work))
+    apart["libvirt-daemon-driver-nwfilter"] |= _stand_in_units(root, "virtnwfilterd")
+    for name, paths in apart.items():
+        spec.append(_packed(Package(name, "1-1", "", "", name), [], root, paths, work))
     return "".join(spec)
+
+
+def _stand_in_units(root: Path, daemon: str) -> set[str]:
+    """Give ``daemon`` units like those that image/suse.sh gives virtnetworkd; return the paths."""
+    models = (root / "usr/lib/systemd/system").glob("virtnetworkd.*")
+    copies = {model.with_stem(daemon): model.read_text() for model in models}
+    for path, text in copies.items():
+        files.write(path, text.replace("virtnetworkd", daemon), mode=0o644)
+    return {f"/{path.relative_to(root)}" for path in copies}
+
+
+def _packed(package: Package, needed: list[str], root: Path, paths: set[str], work: Path) -> str:
+    """Return the part of the spec for ``package``, and write its list of files to ``work``."""
+    files.write(work / f"{package.name}.files", "".join(_lines(root, paths)) or _NOTHING)
+    return _described(package, needed, work) + _script(package.suse_name, paths)
 
 
 def _run(*argv: str | Path) -> None:
@@ -312,11 +337,7 @@ def _empty(name: str) -> str:
 
 
 def _pattern(name: str) -> str:
-    relations = [f"Requires: {each}" for each in PATTERNS[name]]
-    return _meta(
-        f"patterns-ha-{name}",
-        [*relations, f"Provides: pattern() = {name}"],
-    )
+    return _meta(f"patterns-ha-{name}", [f"Provides: pattern() = {name}"])
 
 
 def _index(repository: Path) -> None:

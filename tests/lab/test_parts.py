@@ -31,7 +31,7 @@ def cached(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 @pytest.mark.parametrize("platform", [platforms.SLES_15_SP7, platforms.SLES_16])
 def test_the_stand_ins_for_sles_have_the_packages_of_their_pieces(platform) -> None:
     offered = {suse.NAMES.get(name, name) for name in recipe.CLUSTER_PACKAGES}
-    offered |= {*suse.EMPTY, *(f"patterns-ha-{name}" for name in suse.PATTERNS)}
+    offered |= {*suse.EMPTY, *suse.APART, *(f"patterns-ha-{name}" for name in suse.PATTERNS)}
     for pillar in (pillars.demo(), pillars.ready_for_sles_16()):
         assert set(packages_for(platform, load(pillar["kvmha"]), ["virtlockd"])) <= offered
 

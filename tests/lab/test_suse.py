@@ -1,4 +1,4 @@
-"""RPMs under SUSE's names, made by the real tools of two small packages of Debian's."""
+"""RPMs under SUSE's names, made by the real tools of small packages of Debian's."""
 
 from __future__ import annotations
 
@@ -14,6 +14,12 @@ NEW = (
     {"Package": "libqb100", "Depends": "libc6"},
     {"Package": "dlm-controld", "Depends": "libc6 (>= 2), libqb100 (>= 1) | other"},
 )
+LIBVIRT = {
+    "lib/systemd/system/libvirtd.socket": "[Socket]\n",
+    "lib/systemd/system/libvirtd-tcp.socket": "[Socket]\nService=libvirtd.service\n",
+    "usr/lib/libvirt/libvirt_driver_nwfilter.so": "driver",
+}
+NETWORK = "lib/systemd/system/virtnetworkd.socket"
 UNIT = "lib/systemd/system/dlm.service"
 
 
@@ -44,12 +50,16 @@ def repacked(tmp_path: Path) -> Path:
     (root / "var/lib/dpkg/status").touch()
     (root / "etc/passwd").write_text("root:x:0:0::/root:/bin/sh\n")
     (root / "etc/group").write_text("root:x:0:\n")
-    install(root, BASE, {"etc/default/nss": "", "lib/systemd/system/none.service": ""})
+    install(root, BASE, {"usr/lib/libc.so": "", "etc/default/nss": "", NETWORK: ""})
     run("tar", "-C", root, "-cf", tmp_path / "bare.tar", ".")
     install(root, NEW[0], {"usr/lib/libqb.so": "library"})
     install(root, NEW[1], {
         "etc/default/dlm": "SETTING=1\n", UNIT: "EnvironmentFile=-/etc/default/dlm\n",
     })  # fmt: skip
+    install(root, {"Package": "libvirt-daemon-driver-nwfilter"}, {"usr/lib/filters": ""})
+    whole = {"Package": "libvirt-daemon-system", "Depends": "libvirt-daemon-driver-nwfilter"}
+    install(root, whole, LIBVIRT)
+    install(root, {"Package": "pacemaker-cli-utils"}, {"usr/sbin/crm_mon": "\0"})
     # What a maintainer script does.
     with (root / "etc/group").open("a") as groups:
         groups.write("haclient:x:109:\n")
@@ -72,6 +82,21 @@ def test_packages_have_suses_names_and_places(repacked: Path) -> None:
     assert "g haclient 109\n" in users
     database = run("rpm", "--root", root, "--dbpath", "/var/lib/rpm", "-qa")
     assert "libdlm-2.0-3" in database
+    tools = run("rpm", "-qpl", *repacked.glob("*/pacemaker-cli-*.rpm")).split()
+    assert {"/usr/sbin/crm_mon", "/usr/sbin/crm_mon.debian"} <= {*tools}
+
+
+def test_virtproxyd_and_the_filter_driver_come_only_with_their_own_packages(repacked: Path) -> None:
+    def paths(name: str) -> set[str]:
+        return {Path(it).name for it in run("rpm", "-qpl", *repacked.glob(f"*/{name}-*")).split()}
+
+    proxy, driver = paths("libvirt-daemon-proxy"), paths("libvirt-daemon-driver-nwfilter")
+    assert proxy == {"virtproxyd-tcp.socket"}
+    assert driver == {"filters", "libvirt_driver_nwfilter.so", "virtnwfilterd.socket"}
+    image = {path.name for path in (repacked.parent / "root").rglob("*")}
+    assert "virtqemud.socket" in image & paths("libvirt-daemon-qemu")
+    assert not (proxy | driver) & (image | paths("libvirt-daemon-qemu"))
+    assert {*suse.APART}.isdisjoint(run("rpm", "-qpR", *repacked.glob("*/*.rpm")).split())
 
 
 def test_repository_has_the_pattern(repacked: Path) -> None:

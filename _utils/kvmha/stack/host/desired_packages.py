@@ -42,12 +42,20 @@ def features(spec: ClusterSpec) -> tuple[str, ...]:
         "lvm": bool(spec.storage.volume_groups),
         "media": any(map(_uses_xorriso, spec.vms)),
         "multipath": spec.storage.multipath.used,
+        "nwfilter": uses_network_filters(spec),
         "o2cb": spec.storage.ocfs2_stack == "o2cb",
         "qdevice": bool(spec.corosync.quorum.device.model),
+        "tcp": spec.libvirt.migration.transport == "tcp" and bool(spec.moves),
         "virtlockd": spec.lockspace is not None,
         "xfs": "xfs" in used,
     }
     return tuple(name for name, is_chosen in chosen.items() if is_chosen)
+
+
+def uses_network_filters(spec: ClusterSpec) -> bool:
+    """Return True if an interface of a VM names one of libvirt's network filters."""
+    devices = (vm.domain.devices for vm in spec.vms if vm.domain and vm.domain.devices)
+    return any(interface.filterref for each in devices for interface in each.interfaces)
 
 
 def _uses_xorriso(vm: Vm) -> bool:

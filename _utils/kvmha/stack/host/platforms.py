@@ -76,6 +76,9 @@ _CHOICES = {
 }
 # What SUSE's spec file of libvirt requires for them; its swtpm includes swtpm_setup.
 _SUSE_FIRMWARE = {"tpm": ("swtpm",), "uefi": ("qemu-ovmf-x86_64",)}
+# Not every release of libvirt-daemon-qemu requires these; that of 15 SP6 lacks virtproxyd.
+_SUSE_FILTERS = {"nwfilter": ("libvirt-daemon-driver-nwfilter",)}
+_SUSE_PROXY = {"tcp": ("libvirt-daemon-proxy",)}
 # Split off from libvirt-daemon with libvirt 9.2 (its spec file; Debian's control since 11).
 _SPLIT_LOCKD = {"virtlockd": ("libvirt-daemon-plugin-lockd",)}
 # The spec file of ClusterLabs' ha_cluster_exporter; its unit is called like the package.
@@ -85,13 +88,15 @@ _SUSE_VIRTUALISATION = ("libvirt-daemon-qemu", "libvirt-client", "qemu-x86", "qe
 _SUSE_GFS2 = ("gfs2-utils", "gfs2-kmp-default")
 _SUSE_15_STORAGE = ("dlm-kmp-default", "ocfs2-kmp-default", "ocfs2-tools", "lvm2-lockd")
 _SUSE_16_STORAGE = ("dlm-kmp-default", "lvm2-lockd")
-# openSUSE Leap has no pattern for high availability: the packages of SLES's.
-_LEAP_CLUSTER = ("corosync", "pacemaker", "pacemaker-cli", "resource-agents", "sbd", "libdlm")
+# Named beside the pattern of SLES, which need not require them all. openSUSE Leap has no pattern.
+_SUSE_CLUSTER = ("corosync", "pacemaker", "pacemaker-cli", "resource-agents", "sbd", "libdlm")
+_SUSE_15 = (*_SUSE_CLUSTER, "cluster-glue", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION)
+_SUSE_16 = (*_SUSE_CLUSTER, "fence-agents-sbd", *_SUSE_16_STORAGE, *_SUSE_VIRTUALISATION)
 
 SLES_15 = Platform(
     name="SLES 15",
     family="Suse",
-    packages=("patterns-ha-ha_sles", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION),
+    packages=("patterns-ha-ha_sles", *_SUSE_15),
     sbd_config="/etc/sysconfig/sbd",
     fencing_agent="external/sbd",
     libvirt_service="libvirtd",
@@ -100,6 +105,7 @@ SLES_15 = Platform(
     corosync=2,  # 2.4 in all service packs: the module's package list
     optional={
         **_CHOICES,
+        **_SUSE_FILTERS,
         **_SUSE_FIRMWARE,
         "exporter": (_EXPORTER,),
         "gfs2": _SUSE_GFS2,
@@ -116,7 +122,9 @@ SLES_15 = Platform(
 )
 # Since SP6 libvirt is a set of daemons, one for each driver.
 SLES_15_SP6 = replace(
-    SLES_15, libvirt_service="virtqemud", optional={**SLES_15.optional, **_SPLIT_LOCKD}
+    SLES_15,
+    libvirt_service="virtqemud",
+    optional={**SLES_15.optional, **_SPLIT_LOCKD, **_SUSE_PROXY},
 )
 SLES_15_SP7 = replace(SLES_15_SP6, filesystems=("gfs2", "ocfs2", "xfs", "ext4"), gfs2_from="")
 LEAP_15 = replace(
@@ -124,7 +132,7 @@ LEAP_15 = replace(
     name="openSUSE Leap 15",
     filesystems=Platform.filesystems,
     gfs2_from="",
-    packages=(*_LEAP_CLUSTER, "cluster-glue", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION),
+    packages=_SUSE_15,
     sources=("the package names of SLES 15, on which Leap 15 is based",),
 )
 LEAP_15_6 = replace(
@@ -133,12 +141,7 @@ LEAP_15_6 = replace(
 SLES_16 = replace(
     SLES_15_SP7,
     name="SLES 16",
-    packages=(
-        "patterns-ha-ha_sles",
-        "fence-agents-sbd",
-        *_SUSE_16_STORAGE,
-        *_SUSE_VIRTUALISATION,
-    ),
+    packages=("patterns-ha-ha_sles", *_SUSE_16),
     fencing_agent="fence_sbd",
     libvirt_service="virtqemud",
     corosync=3,
@@ -146,7 +149,9 @@ SLES_16 = replace(
     optional={
         **_CHOICES,
         **_SPLIT_LOCKD,
+        **_SUSE_FILTERS,
         **_SUSE_FIRMWARE,
+        **_SUSE_PROXY,
         "exporter": (_EXPORTER,),
         "fence-agents": (),
         "gfs2": _SUSE_GFS2,
@@ -161,7 +166,7 @@ SLES_16 = replace(
 LEAP_16 = replace(
     SLES_16,
     name="openSUSE Leap 16",
-    packages=(*_LEAP_CLUSTER, "fence-agents-sbd", *_SUSE_16_STORAGE, *_SUSE_VIRTUALISATION),
+    packages=_SUSE_16,
     sources=("the package names of SLES 16, on which Leap 16 is based",),
 )
 DEBIAN = Platform(

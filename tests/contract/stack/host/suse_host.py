@@ -54,11 +54,11 @@ exec cat
 SLOW = "touch /run/begun; until [ -e /run/go-on ]; do sleep 0.1; done"
 SPEC = "Name: {0}\nVersion: 1\nRelease: 1\nSummary: {0}\nLicense: none\n%description\n"
 PACKAGE = "%package -n {0}\nSummary: {0}\n{1}\n%description -n {0}\n%files -n {0}\n"
-REQUIRES = {"patterns-ha": "sbd", "-kmp-": "kernel-default"}
+REQUIRES = {"-kmp-": "kernel-default"}
 
 
 class Host:
-    """A host whose repository has ``packages``; the pattern requires sbd. It ends with a block."""
+    """A host whose repository has ``packages``; the pattern requires none. It ends with a block."""
 
     def __init__(self, folder: Path, packages: Iterable[str], release: str) -> None:
         self.folder = folder

@@ -212,3 +212,26 @@ def test_agents_that_speak_ipmi_bring_its_tool(agent, example, changed):
     device = {"name": "one", "agent": agent, "nodes": ["ha-host1"]}
     spec = load(changed(example("lab"), {"fencing.devices": [device]}))
     assert "ipmitool" in packages_for(platforms.DEBIAN, spec)
+
+
+@check_all("platform", SUSE)
+def test_suse_names_the_clusters_packages_whatever_the_pattern_holds(platform):
+    needed = {"corosync", "libdlm", "pacemaker", "pacemaker-cli", "resource-agents", "sbd"}
+    assert needed <= {*platform.packages}
+    assert ("cluster-glue" in platform.packages) is (platform.fencing_agent == "external/sbd")
+
+
+@check_all("platform", SUSE)
+def test_tcp_brings_virtproxyd_where_libvirt_is_modular(platform, example, changed):
+    for transport in ("ssh", "tcp"):
+        spec = load(changed(example("live_migration"), {"libvirt.migration.transport": transport}))
+        is_needed = (transport, platform.libvirt_service) == ("tcp", "virtqemud")
+        assert ("libvirt-daemon-proxy" in packages_for(platform, spec)) is is_needed
+
+
+@check_all("platform", SUSE)
+def test_a_network_filter_brings_its_driver(platform, example, changed):
+    filtered = {"devices": {"interfaces": [{"filterref": {"filter": "clean-traffic"}}]}}
+    plain, spec = load(example("lab")), load(changed(example("lab"), {"vms[0].domain": filtered}))
+    more = {*packages_for(platform, spec)} - {*packages_for(platform, plain)}
+    assert more == {"libvirt-daemon-driver-nwfilter"}

@@ -13,6 +13,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.host import platforms, services
+from kvmha.stack.host.desired_packages import uses_network_filters
 
 UNITS = (Path("/usr/lib/systemd/system"), Path("/lib/systemd/system"))
 _OTHER = {"libvirtd": "virtqemud", "virtqemud": "libvirtd"}
@@ -51,7 +52,11 @@ def sockets(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> tup
     """
     names = [service(runner, grains)]
     if names == ["virtqemud"]:
-        needed = {"virtnetworkd": spec.libvirt.networks, "virtstoraged": spec.libvirt.pools}
+        needed = {
+            "virtnetworkd": spec.libvirt.networks,
+            "virtnwfilterd": uses_network_filters(spec),
+            "virtstoraged": spec.libvirt.pools,
+        }
         is_bare = not _is_installed("virtqemud")
         names += [name for name in _DRIVERS if is_bare or needed.get(name) or _is_usable(name)]
     return tuple(f"{name}.socket" for name in names)

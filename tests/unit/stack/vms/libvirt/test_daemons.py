@@ -78,6 +78,12 @@ def test_each_driver_gets_its_socket(pillar, installed, masked, expected, *, exa
     assert sockets == tuple(f"virt{driver}d.socket" for driver in expected.split())
 
 
+def test_a_network_filter_gets_its_socket_before_the_driver_is_installed(example, changed):
+    filtered = {"devices": {"interfaces": [{"filterref": {"filter": "clean-traffic"}}]}}
+    spec = load(changed(example("lab"), {"vms[0].domain": filtered}))
+    assert "virtnwfilterd.socket" in daemons.sockets(Systemd({}), spec, sles("15.6"))
+
+
 def test_systemd_is_not_asked_where_there_is_no_choice(tmp_path):
     (tmp_path / "virtqemud.service").unlink()
     host = Systemd({})
