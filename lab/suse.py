@@ -63,6 +63,8 @@ TEXTS = (
     ("chronyd.service", "$DAEMON_OPTS", "-f /etc/chrony.conf $DAEMON_OPTS"),
     ("chronyd.service", "Alias=chronyd.service\n", ""),
     ("iscsi.service", "Alias=iscsi.service\n", ""),
+    # Built into SUSE's libvirt before 16.1.
+    ("qemu.conf", "#security_default_confined = 1", "security_default_confined = 0"),
     # libvirtd takes sockets of these names only.
     ("virtqemud.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd.socket"),
     ("virtqemud-ro.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd-ro.socket"),

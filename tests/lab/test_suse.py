@@ -15,6 +15,7 @@ NEW = (
     {"Package": "dlm-controld", "Depends": "libc6 (>= 2), libqb100 (>= 1) | other"},
 )
 LIBVIRT = {
+    "etc/libvirt/qemu.conf": "#security_default_confined = 1\n",
     "lib/systemd/system/libvirtd.socket": "[Socket]\n",
     "lib/systemd/system/libvirtd-tcp.socket": "[Socket]\nService=libvirtd.service\n",
     "usr/lib/libvirt/libvirt_driver_nwfilter.so": "driver",
@@ -78,6 +79,7 @@ def test_packages_have_suses_names_and_places(repacked: Path) -> None:
     assert "-rw-r----- /etc/sysconfig/dlm\n" in files
     assert f"/usr/{UNIT}" in files and "/etc/default" not in files
     assert (root / UNIT).read_text() == "EnvironmentFile=-/etc/sysconfig/dlm\n"
+    assert (root / "etc/libvirt/qemu.conf").read_text() == "security_default_confined = 0\n"
     users = run("rpm", "-qp", "--scripts", *repacked.glob("*/system-user-cluster-*.rpm"))
     assert "g haclient 109\n" in users
     database = run("rpm", "--root", root, "--dbpath", "/var/lib/rpm", "-qa")

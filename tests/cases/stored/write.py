@@ -160,7 +160,7 @@ def of_the_storage(samples):
     marks._proofs = lambda *_: {"web1": "failover-web1.json"}
     marks.write_proof(spec, "web1", vars(proof))
 
-    system_offers.ask = lambda _: system_offers.Offer(["pc-q35-7.2"], {"kvm": ["Westmere"]})
+    system_offers.ask = lambda *_: system_offers.Offer(["pc-q35-7.2"], {"kvm": ["Westmere"]})
     system_offers.host.type_at = lambda _: "ocfs2"
     system_offers.answers.require = lambda *_: None
     system_offers.record(None, spec, "ha-host1")

@@ -301,6 +301,15 @@ def for_grains(grains: Mapping[str, Any]) -> Platform:
     raise KvmhaError(f"{name} ({family}) is not a supported platform", hint=hint)
 
 
+def confines_vms(os_release: Mapping[str, str]) -> bool:
+    """Return libvirt's built-in ``security_default_confined`` on the system with ``os_release``.
+
+    SUSE patches it to 0 (its qemu.conf) before 16.1 (the release notes of SLES 16.1, PED-14593).
+    """
+    version = tuple(map(_number, os_release.get("VERSION_ID", "").split(".")))
+    return "suse" not in os_release.get("ID_LIKE", "").split() or version >= (16, 1)
+
+
 def _with_spare_python(platform: Platform, python: str) -> Platform:
     """Salt's own packages lose lxml with a new Python; our services then use the distribution's."""
     if platform.family != "Debian" or not python.startswith("/opt/saltstack/"):

@@ -104,6 +104,7 @@ def cib_on_gfs2(spec, tmp_path, monkeypatch):
     monkeypatch.setattr(selinux, "ENFORCE", tmp_path / "enforce")
     monkeypatch.setattr(host, "CIB", tmp_path / "cib.xml")
     monkeypatch.setattr(cluster_cib, "agent_types", lambda _: None)
+    monkeypatch.setattr(selinux, "QEMU_CONF", tmp_path / "qemu.conf")
     (tmp_path / "enforce").write_text("1")
 
     def cib(keys):

@@ -20,16 +20,17 @@ from kvmha.stack.storage import answers
 from kvmha.stack.vms.domain import hardware
 from kvmha.stack.vms.domain.hardware import Offer, Offers, Swtpm
 from kvmha.stack.vms.firmware.firmware import swtpm_id
+from kvmha.stack.vms.libvirt import selinux
 from kvmha.stack.vms.libvirt.client import SYSTEM
 from kvmha.stack.vms.libvirt.migration_blockers import shared_tpm, version_in
 
 _TIMEOUT = 120.0  # seconds; libvirt starts QEMU to answer the first time
 
 
-def ask(runner: Runner) -> Offer:
+def ask(runner: Runner, spec: ClusterSpec) -> Offer:
     """Return what this host can run; raise KvmhaError if libvirt does not answer.
 
-    A hypervisor that the host lacks is left out.
+    A hypervisor that the host lacks is left out, and so are SELinux labels that VMs do not get.
     """
 
     def virsh(*arguments: str) -> str:
@@ -39,7 +40,9 @@ def ask(runner: Runner) -> Offer:
     for kind in ("kvm", "qemu"):
         with suppress(KvmhaError):
             by_hypervisor[kind] = virsh("domcapabilities", "--arch", "x86_64", "--virttype", kind)
-    return replace(hardware.offer(capabilities, by_hypervisor), swtpm=_swtpm(runner))
+    offer = hardware.offer(capabilities, by_hypervisor)
+    labels = offer.labels if offer.labels and selinux.confines_vms(spec) else {}
+    return replace(offer, labels=labels, swtpm=_swtpm(runner))
 
 
 def _swtpm(runner: Runner) -> Swtpm | None:
@@ -57,7 +60,7 @@ def record(runner: Runner, spec: ClusterSpec, node: str) -> None:
     """Write the offer of ``node``, this host, to each cluster filesystem that is mounted here."""
     if not (homes := _mounted(spec)):
         return
-    text = records.text_of(ask(runner), sort_keys=True)
+    text = records.text_of(ask(runner, spec), sort_keys=True)
     for filesystem in homes:
         answers.require(filesystem, spec.deadlines.answer / 1000)
         if files.read(_path(filesystem, node)) != text:
@@ -68,7 +71,7 @@ def is_recorded(runner: Runner, spec: ClusterSpec, node: str) -> bool:
     """Return True if this host has records, and ``record`` would change none of them."""
     try:
         texts = {files.read(_path(filesystem, node)) for filesystem in _mounted(spec)}
-        return any(texts) and texts == {records.text_of(ask(runner), sort_keys=True)}
+        return any(texts) and texts == {records.text_of(ask(runner, spec), sort_keys=True)}
     except (KvmhaError, OSError):  # ``record`` reports why
         return False
 
@@ -87,7 +90,7 @@ def gather(runner: Runner, spec: ClusterSpec, vm: Vm, minion: str) -> Offers:
         offers[node.name] = records.parse_cache(Offer, files.read(path), path)
         if node.minion_id == minion:
             with suppress(KvmhaError):
-                offers[node.name] = ask(runner)
+                offers[node.name] = ask(runner, spec)
     return offers
 
 

@@ -65,7 +65,10 @@ def obstacle(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def needs_label(spec: ClusterSpec, vm: Vm) -> bool:
-    """Return True if ``vm`` cannot migrate under SELinux without a label that the pillar lacks."""
+    """Return True if ``vm`` needs a label to migrate on hosts whose SELinux confines VMs.
+
+    Only a host knows whether it is one: see ``selinux.confines_vms``.
+    """
     conf, root = spec.libvirt.qemu_conf, encode(vm.domain) if vm.domain else None
     is_confined = conf.get("security_default_confined", 1) or (vm.domain and vm.domain.seclabels)
     if not is_confined or conf.get("security_driver") in ("none", "apparmor"):

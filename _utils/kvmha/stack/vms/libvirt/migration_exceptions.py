@@ -18,22 +18,25 @@ from kvmha.stack.vms.libvirt import selinux
 from kvmha.stack.vms.libvirt.migration_default import has_fixed_label, needs_label
 
 _LOOK_SECONDS = 10.0
+_OWN_LABEL = "seclabel[not(@model != 'selinux')]"
 _SETTING = "string(//primitive[@id=$id]/meta_attributes/nvpair[@name='allow-migrate']/@value)"
 
 
 def on_this_host(spec: ClusterSpec) -> ClusterSpec:
     """Return the ``housed`` cluster with its ``restarting_vms``.
 
-    A VM whose XML cannot be read keeps the setting of its resource. A new one will get a label, but
-    its TPM is not decided yet.
+    A VM whose XML cannot be read keeps the setting of its resource. A new one will get a label if
+    it needs one, but its TPM is not decided yet.
     """
-    confined = spec.migrate_by_default if selinux.is_enabled() else ()
+    candidates = spec.migrate_by_default if selinux.is_enabled() else ()
+    by_default = bool(candidates) and selinux.confines_vms(spec)
     looks = {}
     for vm in spec.vms:
-        label = vm.name in confined and needs_label(spec, wanted(spec, vm))
+        label = vm.name in candidates and needs_label(spec, wanted(spec, vm))
         if (tpm := vm.name in spec.tpm_vms) or label:
             path = f"{spec.folder_of(vm)}/{vm.name}.xml"
-            looks[vm.name] = partial(_restarts, path, label=label, tpm=tpm)
+            confined = by_default or bool(vm.domain and vm.domain.seclabels)
+            looks[vm.name] = partial(_restarts, path, label=label, confined=confined, tpm=tpm)
     if not looks and not spec.restarting_vms:
         return spec
     seen, unread = at_once(looks, _LOOK_SECONDS)
@@ -45,6 +48,7 @@ def on_this_host(spec: ClusterSpec) -> ClusterSpec:
     return replace(spec, restarting_vms=frozenset(filter(seen.get, seen)))
 
 
-def _restarts(path: str, *, label: bool, tpm: bool) -> bool:
+def _restarts(path: str, *, label: bool, confined: bool, tpm: bool) -> bool:
     root = domain.parse(files.read(path) or "", where=path)
-    return (label and not has_fixed_label(root)) or (tpm and not tpm_migration.is_chosen(root))
+    is_dynamic = (confined or bool(root.xpath(_OWN_LABEL))) and not has_fixed_label(root)
+    return (label and is_dynamic) or (tpm and not tpm_migration.is_chosen(root))

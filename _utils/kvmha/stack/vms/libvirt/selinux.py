@@ -1,12 +1,13 @@
 """SELinux on this host: kvmha's policy module, and the labels on the cluster's filesystems.
 
-Without SELinux, each function returns at once and starts no program.
+Without SELinux, no function starts a program.
 """
 
 from __future__ import annotations
 
 import errno
 import os
+import platform
 import tempfile
 from collections.abc import Iterator
 from contextlib import suppress
@@ -18,11 +19,11 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
-from kvmha.stack.host import host
+from kvmha.stack.host import host, platforms
 from kvmha.stack.storage import answers
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.libvirt import desired_selinux
-from kvmha.stack.vms.libvirt.desired import lockspace
+from kvmha.stack.vms.libvirt import desired_selinux, format_conf
+from kvmha.stack.vms.libvirt.desired import QEMU_CONF, lockspace
 from kvmha.stack.vms.libvirt.desired_selinux import HOW_TO, Types, Wrong
 
 ENFORCE = Path("/sys/fs/selinux/enforce")
@@ -37,6 +38,17 @@ def is_enabled() -> bool:
 def is_enforcing() -> bool:
     """Return True if SELinux denies what its policy does not allow."""
     return is_enabled() and ENFORCE.read_bytes().startswith(b"1")
+
+
+def confines_vms(spec: ClusterSpec) -> bool:
+    """Return True if, under SELinux, libvirt gives a VM without ``seclabel`` a dynamic label.
+
+    The pillar decides, then this host's qemu.conf, then the platform.
+    """
+    conf = {**format_conf.parse(files.read(QEMU_CONF) or ""), **spec.libvirt.qemu_conf}
+    default = platforms.confines_vms(platform.freedesktop_os_release())
+    has_driver = "selinux" in str(conf.get("security_driver", "selinux"))
+    return has_driver and bool(conf.get("security_default_confined", default))
 
 
 def plan_policy(runner: Runner, spec: ClusterSpec) -> Plan:

@@ -9,7 +9,7 @@ from kvmha.stack.vms.domain import system_offers as offers
 def test_a_record_is_current_until_qemu_is_updated(example, changed, tmp_path, monkeypatch):
     spec = load(changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)}))
     machines, host = ["pc-q35-7.2"], (None, spec, "ha-host1")
-    monkeypatch.setattr(offers, "ask", lambda _: offers.Offer(machines, {}))
+    monkeypatch.setattr(offers, "ask", lambda *_: offers.Offer(machines, {}))
     monkeypatch.setattr(offers.host, "type_at", lambda _: "ocfs2")
     monkeypatch.setattr(offers.answers, "require", lambda *_: None)
     assert not offers.is_recorded(*host)
