@@ -72,4 +72,5 @@ def _here(spec: dict[str, Any] | None) -> Here:
     document = own_document(__pillar__, spec)
     cluster = load(document)
     node = cluster.name_of_minion(__opts__["id"])
-    return Here(cluster, document, platforms.for_grains(__grains__), node)
+    platform = platforms.for_grains(__grains__)
+    return Here(cluster, document, platform, node, metrics_timer.is_exporter_installed(platform))

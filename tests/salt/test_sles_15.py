@@ -17,7 +17,7 @@ UPGRADED = "#!/bin/sh\necho \"Corosync Cluster Engine, version '3.1.9'\"\n"
 pytestmark = pytest.mark.tries(
     "corosync",
     stand_in="recorded answers of corosync 2.4",
-    on=["SLES 15 SP4, SP5", "SLES 15 SP6", "Leap 15.6"],
+    on=["SLES 15 SP4", "SLES 15 SP5", "SLES 15 SP6", "Leap 15.6"],
 )
 
 

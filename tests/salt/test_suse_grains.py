@@ -39,7 +39,15 @@ SYSTEMS = [
 pytestmark = pytest.mark.tries(
     "grains",
     stand_in="Salt reads an os-release like theirs",
-    on=["SLES 15 SP4, SP5", "SLES 15 SP6", "SLES 15 SP7", "Leap 15.6", "SLES 16", "Leap 16"],
+    on=[
+        "SLES 15 SP4",
+        "SLES 15 SP5",
+        "SLES 15 SP6",
+        "SLES 15 SP7",
+        "Leap 15.6",
+        "SLES 16",
+        "Leap 16",
+    ],
 )
 # What the package lsb-release adds to the grains, where it is installed.
 LSB = {"lsb_distrib_id": "openSUSE", "lsb_distrib_codename": "n/a"}

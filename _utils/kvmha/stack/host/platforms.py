@@ -23,9 +23,10 @@ class Platform:
     distribution supports; ``gfs2_from`` is the first release that supports writing to GFS2, where
     this one only reads it. ``optional`` are the packages that only a choice of the pillar needs,
     see ``desired_packages``. ``iscsi_service`` logs in to the iSCSI targets at boot.
-    ``cluster_exporter`` is the service of ha_cluster_exporter, empty where there is no package;
-    ``textfiles`` is the folder of node_exporter's textfiles. ``corosync`` is the major version of
-    the package; an installed one is asked instead. ``sources`` say where the names are from.
+    ``cluster_exporter`` is the service of ha_cluster_exporter, empty where there is no package; it
+    is in ``optional`` only where the cluster's repository has it. ``textfiles`` is the folder of
+    node_exporter's textfiles. ``corosync`` is the major version of the package; an installed one is
+    asked instead. ``sources`` say where the names are from.
     ``kvmha.init`` proposes the first of the ``filesystems``.
     """
 
@@ -93,7 +94,7 @@ _SUSE_CLUSTER = ("corosync", "pacemaker", "pacemaker-cli", "resource-agents", "s
 _SUSE_15 = (*_SUSE_CLUSTER, "cluster-glue", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION)
 _SUSE_16 = (*_SUSE_CLUSTER, "fence-agents-sbd", *_SUSE_16_STORAGE, *_SUSE_VIRTUALISATION)
 
-SLES_15 = Platform(
+SLES_15_SP4 = Platform(
     name="SLES 15",
     family="Suse",
     packages=("patterns-ha-ha_sles", *_SUSE_15),
@@ -107,7 +108,6 @@ SLES_15 = Platform(
         **_CHOICES,
         **_SUSE_FILTERS,
         **_SUSE_FIRMWARE,
-        "exporter": (_EXPORTER,),
         "gfs2": _SUSE_GFS2,
         "o2cb": ("ocfs2-tools-o2cb",),
     },
@@ -120,6 +120,8 @@ SLES_15 = Platform(
         "SUSE's spec file of libvirt 10 (modular daemons)",
     ),
 )
+# The exporter came to the High Availability extension with SP5; that of SLES 16.0 lacks it.
+SLES_15 = replace(SLES_15_SP4, optional={**SLES_15_SP4.optional, "exporter": (_EXPORTER,)})
 # Since SP6 libvirt is a set of daemons, one for each driver.
 SLES_15_SP6 = replace(
     SLES_15,
@@ -152,12 +154,12 @@ SLES_16 = replace(
         **_SUSE_FILTERS,
         **_SUSE_FIRMWARE,
         **_SUSE_PROXY,
-        "exporter": (_EXPORTER,),
         "fence-agents": (),
         "gfs2": _SUSE_GFS2,
     },
     split_agents=True,
     sources=(
+        "the repository SLE-Product-HA-16.0, as listed in crmsh/report/constants.py of crmsh",
         "SUSE's release notes for High Availability 16.0 (GFS2 replaces OCFS2)",
         "SUSE's kernel updates for SLES 16.0 (dlm-kmp-default, gfs2-kmp-default)",
         "https://github.com/ClusterLabs/crmsh/pull/1462 (fence_sbd in place of external/sbd)",
@@ -260,7 +262,8 @@ class Release(NamedTuple):
 
 # What is supported: the rows of docs/reference/platforms.md. Tests name them in marks ``tries``.
 RELEASES = (
-    Release("SLES 15 SP4, SP5", "SLES", (15, 4), SLES_15),
+    Release("SLES 15 SP4", "SLES", (15, 4), SLES_15_SP4),
+    Release("SLES 15 SP5", "SLES", (15, 5), SLES_15),
     Release("SLES 15 SP6", "SLES", (15, 6), SLES_15_SP6),
     Release("SLES 15 SP7", "SLES", (15, 7), SLES_15_SP7),
     Release("Leap 15.5", "Leap", (15, 5), LEAP_15),

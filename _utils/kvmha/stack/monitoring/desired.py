@@ -38,6 +38,7 @@ class Here:
     document: Mapping[str, Any]
     platform: Platform
     node: str
+    is_exporter_installed: bool = False
 
     @property
     def textfile(self) -> str:
@@ -49,7 +50,9 @@ class Here:
     @property
     def exporter(self) -> str:
         """The service of ha_cluster_exporter that is to run; empty for none."""
-        return self.platform.cluster_exporter if self.spec.monitoring.exporter else ""
+        is_available = self.is_exporter_installed or "exporter" in self.platform.optional
+        is_due = self.spec.monitoring.exporter and is_available
+        return self.platform.cluster_exporter if is_due else ""
 
     @property
     def settings(self) -> MetricsSettings:
@@ -87,10 +90,17 @@ def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
     former = previous_settings(existing.get(CONFIG))["path"]
     if former and former != here.textfile and existing.get(former) is not None:
         changes.append(Change(Action.DELETE, f"file:{former}", "figures", None))
-    notes: tuple[str, ...] = ()
-    if here.spec.monitoring.exporter and not here.exporter:
-        notes = (f"{here.platform.name} has no ha_cluster_exporter package: skipping the exporter",)
-    return Plan(tuple(changes), todo.base, notes)
+    is_skipped = here.spec.monitoring.exporter and not here.exporter
+    return Plan(tuple(changes), todo.base, (_why_skipped(here.platform),) if is_skipped else ())
+
+
+def _why_skipped(platform: Platform) -> str:
+    if not platform.cluster_exporter:
+        return f"{platform.name} has no ha_cluster_exporter package: skipping the exporter"
+    return (
+        "the cluster's repository for this release has no ha_cluster_exporter: skipping the "
+        f"exporter (hint: install {platform.cluster_exporter} from another source, and deploy)"
+    )
 
 
 def previous_settings(config: str | None) -> dict[str, str]:

@@ -8,6 +8,7 @@ from kvmha.core import files
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.host import services, timer
+from kvmha.stack.host.platforms import Platform
 from kvmha.stack.host.services import Unit
 from kvmha.stack.monitoring import desired
 
@@ -34,6 +35,12 @@ def plan(runner: Runner, node: desired.Here, root: Path = _ROOT) -> Plan:
 def apply(runner: Runner, node: desired.Here, todo: Plan, root: Path = _ROOT) -> None:
     """Do what ``plan`` said: write or remove the files, start or stop timer and exporter."""
     timer.apply(runner, desired.METRICS, desired.files(node), todo, root)
+
+
+def is_exporter_installed(platform: Platform, root: Path = _ROOT) -> bool:
+    """Return True if this host has the service of ha_cluster_exporter; starts no program."""
+    unit = f"/usr/lib/systemd/system/{platform.cluster_exporter}.service"
+    return bool(platform.cluster_exporter) and files.below(root, unit).exists()
 
 
 def _exporter(node: desired.Here, exporter: str) -> list[Unit]:

@@ -41,6 +41,7 @@ def way_out(ret) -> str:
 def test_packages_are_installed_once(example, tmp_path):
     pillar = example("gfs2")  # SLES 16 has no OCFS2
     with make_host(tmp_path, pillar, "16.0") as host:
+        pillar["monitoring"] = {"exporter": True}  # which its repository lacks
         assert host.install(pillar, test=True)["result"] is None
         first = host.install(pillar)
         assert first["result"] is True, first["comment"]

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
+from kvmha.core import files
 from kvmha.core.unknown import Unknown
 from kvmha.observing.views import format_prometheus as prometheus
 from kvmha.observing.views import metrics
@@ -14,7 +16,7 @@ from kvmha.observing.views.format_prometheus import Metric, Sample
 from kvmha.stack.host import platforms
 from kvmha.stack.host.desired_packages import packages_for
 from kvmha.stack.monitoring import desired as monitoring
-from kvmha.stack.monitoring.metrics_timer import plan
+from kvmha.stack.monitoring.metrics_timer import is_exporter_installed, plan
 from kvmha.stack.pillar import load
 
 PROM = "/var/lib/prometheus/node-exporter/kvmha.prom"
@@ -198,6 +200,22 @@ def test_another_path_takes_the_old_file_away(node):
         f"file:{monitoring.CONFIG}",
         f"file:{PROM}",
     ]
+
+
+@pytest.mark.parametrize("release", ["15.4", "16.0"])
+def test_an_exporter_that_the_repository_lacks_runs_only_if_it_is_installed(
+    node, release, tmp_path
+):
+    grains = {"os_family": "Suse", "osmajorrelease": int(release[:2]), "osrelease": release}
+    here = node({"exporter": True}, platforms.for_grains(grains))
+    assert not [name for name in packages_for(here.platform, here.spec) if "exporter" in name]
+    (note,) = monitoring.plan(here, {}).notes
+    assert not here.exporter and "install prometheus-ha_cluster_exporter" in note
+    assert not is_exporter_installed(here.platform, tmp_path)
+    files.write(tmp_path / "usr/lib/systemd/system/prometheus-ha_cluster_exporter.service", "")
+    installed = replace(here, is_exporter_installed=is_exporter_installed(here.platform, tmp_path))
+    assert installed.exporter == "prometheus-ha_cluster_exporter"
+    assert not monitoring.plan(installed, {}).notes
 
 
 def test_the_exporter_is_where_the_platform_has_it(node):
