@@ -34,12 +34,15 @@ version after an upgrade. It must run on Python 3.6, as on a SLES 15 server.
 import base64
 import contextlib
 import fcntl
+import functools
+import hashlib
 import json
 import logging
 import os
 import re
 import secrets
 import shlex
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -56,6 +59,10 @@ _MEMBERS = "members.json"
 _FORMER = "former.json"
 _LOCKING = "locking"
 _NAME = re.compile(r"[A-Za-z0-9_][\w.\-]*", re.ASCII)  # becomes the name of a folder
+# The server parses form.yml anew for each form that is asked for, and each node's pillar compares
+# the forms of all. So a large cluster whose forms were equal is not compared again at once.
+_LARGE = 8
+_AGREED_SECONDS = 10
 
 
 class _Refused(Exception):
@@ -77,8 +84,10 @@ def ext_pillar(
     root = Path(__opts__["conf_file"]).parent / "kvmha"
     cluster, _ = _cluster(pillar)
     try:
-        if forms and cluster:
-            _drop_left_out(root, cluster, forms)
+        saved = functools.lru_cache(maxsize=None)(functools.partial(_saved, forms))
+        compares = bool(forms and cluster) and not _has_agreed(root / cluster, minion_id, saved)
+        if compares:
+            _drop_left_out(root, cluster, forms, saved)
         clusters = [path.parent.name for path in _lists(root) if minion_id in _ids(path)]
         if forms and cluster and not (clusters == [cluster] and _key(root, cluster).exists()):
             clusters = _joined(root, minion_id, forms, "kvmha_authkey" in pillar) or clusters
@@ -86,9 +95,8 @@ def ext_pillar(
             names = ", ".join(sorted(clusters))
             log.error("kvmha: %s is in several clusters (%s) and gets no keys", minion_id, names)
         keys = _keys(root / clusters[0], pillar) if len(clusters) == 1 else {}
-        others = (
-            _with_other_forms(root / cluster, minion_id, forms) if clusters == [cluster] else []
-        )
+        is_node = clusters == [cluster]
+        others = _compare_forms(root / cluster, minion_id, saved) if compares and is_node else []
         return {**keys, "kvmha_differs": others} if others else keys
     except (_Refused, OSError) as error:
         reason = _about_files(error, root) if isinstance(error, OSError) else str(error)
@@ -175,22 +183,22 @@ def _refuse_stranger(folder: Path, minion_id: str, forms: str) -> None:
         )
 
 
-def _drop_left_out(root: Path, cluster: str, forms: str) -> None:
+def _drop_left_out(root: Path, cluster: str, forms: str, saved: "Callable[[str], Any]") -> None:
     """Take out of a cluster's list whom the forms of its other nodes no longer name."""
     path = root / cluster / _MEMBERS
-    if _left_out(path, forms):
-        with _alone(root):
-            _write_list(path, {*_ids(path)} - _left_out(path, forms))
+    if _left_out(path, saved):
+        with _alone(root):  # with the forms as they are now: a node may have joined meanwhile
+            _write_list(path, {*_ids(path)} - _left_out(path, functools.partial(_saved, forms)))
 
 
-def _left_out(path: Path, forms: str) -> "set[str]":
+def _left_out(path: Path, saved: "Callable[[str], Any]") -> "set[str]":
     """Return the nodes that at least half of all forms leave out, and fewer name.
 
     A single host with a form of its own must not put the others out.
     """
     nodes = _ids(path)
-    saved = [_form(forms, node) for node in nodes]
-    votes = {node: _votes(path.parent.name, node, saved) for node in nodes}
+    named = [_cluster(saved(node)) for node in nodes]
+    votes = {node: _votes(path.parent.name, node, named) for node in nodes}
     return {
         node
         for node, (naming, omitting) in votes.items()
@@ -212,20 +220,44 @@ def _move_out(folder: Path, minion_id: str, forms: str) -> None:
     _write_list(folder / _MEMBERS, others)
 
 
-def _with_other_forms(folder: Path, minion_id: str, forms: str) -> "list[str]":
+def _compare_forms(folder: Path, minion_id: str, saved: "Callable[[str], Any]") -> "list[str]":
     """Return the nodes of the same cluster in whose form anything else stands.
 
-    The server keeps what is saved on a host's own page apart from the form of its group.
+    The server keeps what is saved on a host's own page apart from the form of its group. For a
+    large cluster, the outcome is recorded for ``_has_agreed``.
     """
-    if not forms:
-        return []
-    own = _saved(forms, minion_id)
-    others = {node: _saved(forms, node) for node in _ids(folder / _MEMBERS) if node != minion_id}
-    return [
+    nodes, own = _ids(folder / _MEMBERS), saved(minion_id).get("kvmha")
+    others = [
         node
-        for node, pillar in others.items()
-        if _cluster(pillar)[0] == folder.name and pillar["kvmha"] != own.get("kvmha")
+        for node in nodes
+        if _cluster(saved(node))[0] == folder.name and saved(node)["kvmha"] != own
     ]
+    if len(nodes) > _LARGE:
+        with contextlib.suppress(OSError):  # the next pillar then compares them again
+            _write(_agreement(folder), b"" if others else _digest(nodes, own))
+    return others
+
+
+def _has_agreed(folder: Path, minion_id: str, saved: "Callable[[str], Any]") -> bool:
+    """Return True if, seconds ago, all nodes had the form that this one of them has now."""
+    nodes = _ids(folder / _MEMBERS)
+    if len(nodes) <= _LARGE or minion_id not in nodes:
+        return False
+    path = _agreement(folder)
+    try:
+        is_recent = 0 <= time.time() - path.stat().st_mtime < _AGREED_SECONDS
+        return is_recent and path.read_bytes() == _digest(nodes, saved(minion_id).get("kvmha"))
+    except OSError:
+        return False
+
+
+def _agreement(folder: Path) -> Path:
+    """Return a file that all workers of the master share; Salt loads this module for each call."""
+    return Path(__opts__["cachedir"], f"kvmha-forms-{folder.name}")
+
+
+def _digest(nodes: "list[str]", form: Any) -> bytes:
+    return hashlib.sha256(repr((nodes, form)).encode()).digest()
 
 
 def _form(forms: str, minion_id: str) -> "tuple[str, set[str]]":

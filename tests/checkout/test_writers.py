@@ -32,7 +32,7 @@ EXCEPTIONS = {
     },
     "_pillar/kvmha_pillar.py": {
         "os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 384)": "loads no library, see there",
-        "draft.replace": "below the master's configuration, in a folder of its own",
+        "draft.replace": "below the master's configuration or cache",
         "draft.unlink": "the draft that this process has made",
         "path.mkdir": "below the master's configuration",
     },
