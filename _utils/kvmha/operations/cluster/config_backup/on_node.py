@@ -53,4 +53,5 @@ def history(here: NodeContext, addresses: Collection[str]) -> dict[str, tuple[fl
 def _config(here: NodeContext) -> NodeConfig:
     pillar = here.minion.pillar
     secrets = {*inline_secrets.names_of(pillar.get("kvmha")), *secrets_of(pillar).values()}
-    return NodeConfig(here.cluster, here.node, here.minion.platform.sbd_config, secrets)
+    platform = here.minion.platform
+    return NodeConfig(here.cluster, here.node, platform.sbd_config, secrets, platform.fencing_agent)

@@ -39,6 +39,7 @@ class NodeConfig:
     name: str
     sbd_config: str
     secrets: Collection[str] = ()
+    fencing_agent: str = ""  # the platform's for SBD
 
     @property
     def paths(self) -> dict[str, Path]:

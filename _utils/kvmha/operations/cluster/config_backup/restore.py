@@ -257,6 +257,7 @@ def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> 
         return Proposal(text)
     _refuse_outgrown(here.spec, changes)
     refuse_unwatched(here.spec, marked, root)
+    _refuse_missing_sbd_agent(here, marked, root)
     if _is_erased(root):  # as after ``_clean_up``
         etree.strip_elements(root, "lrm_resource", "transient_attributes")
     base = xml_text.text_of(root)
@@ -264,6 +265,14 @@ def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> 
     todo = with_impact(runner, Plan(changes), base, xml_text.text_of(root), owners(here.spec))
     _refuse_orphans(runner, root)
     return todo
+
+
+def _refuse_missing_sbd_agent(here: NodeConfig, restored: Any, current: Any) -> None:
+    """A platform with fence_sbd, such as SLES 16, lacks external/sbd: nothing could be fenced."""
+    saved, in_use = ({it.get("type") for it in setup.resources_in(c)} for c in (restored, current))
+    if here.fencing_agent == "fence_sbd" and "external/sbd" in saved - in_use:
+        hint = "restore a later backup, or single objects: only=cib/ID"
+        raise Refused("the backup fences with external/sbd, which these hosts lack", hint=hint)
 
 
 def _refuse_orphans(runner: Runner, root: Any) -> None:

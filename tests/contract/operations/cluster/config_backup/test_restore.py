@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -203,6 +204,15 @@ def test_no_shorter_wait_for_fencing_than_the_pillar_needs(cluster):
     pair = '<nvpair id="t" name="stonith-timeout" value="9s"/></cluster_property_set>'
     with pytest.raises(Refused, match="unsafe with the current pillar"):
         restore.plan(node, here, {"cib": saved["cib"].replace("</cluster_property_set>", pair)})
+
+
+def test_the_fence_agent_of_sles_15_does_not_come_back_on_sles_16(cluster):
+    node, here, saved = cluster
+    sbd = '<resources><primitive id="fencing-sbd" class="stonith" type="external/sbd"/>'
+    older = {"cib": saved["cib"].replace("<resources>", sbd)}
+    assert restore.plan(node, replace(here, fencing_agent="external/sbd"), older)
+    with pytest.raises(Refused, match="external/sbd, which these hosts lack"):
+        restore.plan(node, replace(here, fencing_agent="fence_sbd"), older)
 
 
 @pytest.fixture
