@@ -41,10 +41,13 @@ EMPTY = {
     "ocfs2-kmp-default": (),
     "ocfs2-tools-o2cb": ("ocfs2-tools",),
 }
-PATTERNS = {
-    "ha_sles": ("cluster-glue", "corosync", "libdlm", "pacemaker", "pacemaker-cli",
-                "resource-agents", "sbd"),
-}  # fmt: skip
+# Packages that no other one requires and no image has, with the paths that they take from others.
+APART = {
+    "libvirt-daemon-driver-nwfilter": r"/libvirt_driver_nwfilter\.so$",
+    "libvirt-daemon-proxy": r"/virtproxyd[-.]",
+}
+# They require nothing, because the content of SUSE's is not known.
+PATTERNS = ("ha_sles",)
 # Where SUSE has files: replaced in names and in the texts that speak of them.
 PLACES = (
     (r"/etc/default/", "/etc/sysconfig/"),
@@ -60,12 +63,15 @@ TEXTS = (
     ("chronyd.service", "$DAEMON_OPTS", "-f /etc/chrony.conf $DAEMON_OPTS"),
     ("chronyd.service", "Alias=chronyd.service\n", ""),
     ("iscsi.service", "Alias=iscsi.service\n", ""),
+    # Built into SUSE's libvirt before 16.1.
+    ("qemu.conf", "#security_default_confined = 1", "security_default_confined = 0"),
     # libvirtd takes sockets of these names only.
     ("virtqemud.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd.socket"),
     ("virtqemud-ro.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd-ro.socket"),
     ("virtqemud-admin.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd-admin.socket"),
     ("virtproxyd-tcp.socket", "[Socket]", "[Socket]\nFileDescriptorName=libvirtd-tcp.socket"),
 )
+_PACEMAKER_TOOLS = {"/usr/sbin/crm_mon", "/usr/sbin/crm_simulate"}
 USERS = "system-user-cluster"  # the package that brings the users and groups of the others
 
 _HEAD = """\
@@ -130,18 +136,18 @@ class Package:
         return {self.name, *(name for group in _names(self.provides) for name in group)}
 
 
-def repack(root: Path, out: Path) -> None:
-    """Make RPMs of what dpkg has installed in ``root`` beyond ``out``/bare.tar.
+def repack(root: Path, out: Path, sles: str) -> None:
+    """Make RPMs for version ``sles`` of what dpkg has installed in ``root`` beyond bare.tar.
 
     They take the place of Debian's packages in the repository ``out``/apt. Files in ``root`` move
-    to where SUSE has them, and its RPM database gets the packages.
+    to where SUSE has them, and its RPM database gets the packages, except those in APART.
     """
     with tempfile.TemporaryDirectory() as name:
         bare, work = Path(name, "bare"), Path(name)
         files.make_folder(bare)
         known = ["./var/lib/dpkg", "./etc/passwd", "./etc/group"]
         _run("tar", "-C", bare, "-xf", out / "bare.tar", *known)
-        files.write(work / "packages.spec", _spec(bare, root, work))
+        files.write(work / "packages.spec", _spec(bare, root, work, sles))
         places = {"_rpmdir": out / "apt", "_topdir": work}
         _run(
             "rpmbuild", "-bb", "--noclean", "--quiet", f"--buildroot={root}",
@@ -150,13 +156,12 @@ def repack(root: Path, out: Path) -> None:
     for package in (out / "apt").glob("*.deb"):
         files.remove(package)
     _index(out / "apt")
-    _run(
-        "rpm", "--root", root, "--dbpath", "/var/lib/rpm", "-i", "--justdb", "--nodeps",
-        "--noscripts", *(out / "apt").glob("*/*.rpm"),
-    )  # fmt: skip
+    rpm = ("rpm", "--root", root, "--dbpath", "/var/lib/rpm")
+    _run(*rpm, "-i", "--justdb", "--nodeps", "--noscripts", *(out / "apt").glob("*/*.rpm"))
+    _run(*rpm, "-e", "--nodeps", "--noscripts", *APART)
 
 
-def _spec(bare: Path, root: Path, work: Path) -> str:
+def _spec(bare: Path, root: Path, work: Path, sles: str) -> str:
     base = installed(bare)
     new = sorted(set(installed(root)) - set(base), key=lambda each: each.name)
     real = {each.suse_name for each in new}
@@ -164,15 +169,40 @@ def _spec(bare: Path, root: Path, work: Path) -> str:
     spec = [_HEAD, *map(_empty, empty), *map(_pattern, PATTERNS), _users(bare, root)]
     shared = set().union(*(_listed(root, each) for each in base))
     known = shared.union(*(_listed(root, each) for each in new))
+    apart = {name: set[str]() for name in APART}
     for package in new:
         paths = _listed(root, package) - shared
         paths |= (made := _generated(root, paths, known))
         known |= made
         paths = _as_suse(root, paths)
-        files.write(work / f"{package.name}.files", "".join(_lines(root, paths)) or _NOTHING)
-        spec.append(_described(package, requires(package, base, new), work))
-        spec.append(_script(package.suse_name, paths))
+        if sles.startswith("15."):
+            paths |= as_pacemaker_2_0(root, paths)
+        for name, pattern in APART.items():
+            taken = {it for it in paths if name == package.name or re.search(pattern, it)}
+            apart[name] |= taken
+            paths -= taken
+        if package.name not in APART:
+            needed = [name for name in requires(package, base, new) if name not in APART]
+            spec.append(_packed(package, needed, root, paths, work))
+    apart["libvirt-daemon-driver-nwfilter"] |= _stand_in_units(root, "virtnwfilterd")
+    for name, paths in apart.items():
+        spec.append(_packed(Package(name, "1-1", "", "", name), [], root, paths, work))
     return "".join(spec)
+
+
+def _stand_in_units(root: Path, daemon: str) -> set[str]:
+    """Give ``daemon`` units like those that image/suse.sh gives virtnetworkd; return the paths."""
+    models = (root / "usr/lib/systemd/system").glob("virtnetworkd.*")
+    copies = {model.with_stem(daemon): model.read_text() for model in models}
+    for path, text in copies.items():
+        files.write(path, text.replace("virtnetworkd", daemon), mode=0o644)
+    return {f"/{path.relative_to(root)}" for path in copies}
+
+
+def _packed(package: Package, needed: list[str], root: Path, paths: set[str], work: Path) -> str:
+    """Return the part of the spec for ``package``, and write its list of files to ``work``."""
+    files.write(work / f"{package.name}.files", "".join(_lines(root, paths)) or _NOTHING)
+    return _described(package, needed, work) + _script(package.suse_name, paths)
 
 
 def _run(*argv: str | Path) -> None:
@@ -229,6 +259,16 @@ def _generated(root: Path, paths: set[str], known: set[str]) -> set[str]:
 def _as_suse(root: Path, paths: Iterable[str]) -> set[str]:
     """Move files to where SUSE has them, in name and in text; return their new paths."""
     return {_moved(root, path) for path in paths}
+
+
+def as_pacemaker_2_0(root: Path, paths: set[str]) -> set[str]:
+    """Make Pacemaker's tools among ``paths`` print what those of SLES 15 do; return new paths."""
+    stand_in = Path(__file__).parent / "image/suse_pacemaker.sh"
+    tools = paths & _PACEMAKER_TOOLS
+    for path in tools:
+        Path(f"{root}{path}").rename(f"{root}{path}.debian")
+        files.copy(stand_in, Path(f"{root}{path}"), mode=0o755)
+    return {f"{path}.debian" for path in tools}
 
 
 def _moved(root: Path, path: str) -> str:
@@ -299,11 +339,7 @@ def _empty(name: str) -> str:
 
 
 def _pattern(name: str) -> str:
-    relations = [f"Requires: {each}" for each in PATTERNS[name]]
-    return _meta(
-        f"patterns-ha-{name}",
-        [*relations, f"Provides: pattern() = {name}"],
-    )
+    return _meta(f"patterns-ha-{name}", [f"Provides: pattern() = {name}"])
 
 
 def _index(repository: Path) -> None:
@@ -346,7 +382,7 @@ def _meta(name: str, relations: list[str]) -> str:
 
 if __name__ == "__main__":  # a hook of mmdebstrap's, after prepared.sh
     tree, made = sys.argv[1], Path(os.environ["OUT"])
-    repack(Path(tree), made)
+    repack(Path(tree), made, os.environ["SLES"])
     left_out = (*("proc", "sys", "dev", "run", "tmp/*"), "var/cache/apt/archives/*.deb",
                 "var/lib/apt/lists/*", "etc/apt/sources.list.d/*")  # fmt: skip
     _run("tar", "-C", tree, "--numeric-owner", "--xattrs", "-cf", made / "prepared.tar",

@@ -23,9 +23,10 @@ class Platform:
     distribution supports; ``gfs2_from`` is the first release that supports writing to GFS2, where
     this one only reads it. ``optional`` are the packages that only a choice of the pillar needs,
     see ``desired_packages``. ``iscsi_service`` logs in to the iSCSI targets at boot.
-    ``cluster_exporter`` is the service of ha_cluster_exporter, empty where there is no package;
-    ``textfiles`` is the folder of node_exporter's textfiles. ``corosync`` is the major version of
-    the package; an installed one is asked instead. ``sources`` say where the names are from.
+    ``cluster_exporter`` is the service of ha_cluster_exporter, empty where there is no package; it
+    is in ``optional`` only where the cluster's repository has it. ``textfiles`` is the folder of
+    node_exporter's textfiles. ``corosync`` is the major version of the package; an installed one is
+    asked instead. ``sources`` say where the names are from.
     ``kvmha.init`` proposes the first of the ``filesystems``.
     """
 
@@ -76,6 +77,9 @@ _CHOICES = {
 }
 # What SUSE's spec file of libvirt requires for them; its swtpm includes swtpm_setup.
 _SUSE_FIRMWARE = {"tpm": ("swtpm",), "uefi": ("qemu-ovmf-x86_64",)}
+# Not every release of libvirt-daemon-qemu requires these; that of 15 SP6 lacks virtproxyd.
+_SUSE_FILTERS = {"nwfilter": ("libvirt-daemon-driver-nwfilter",)}
+_SUSE_PROXY = {"tcp": ("libvirt-daemon-proxy",)}
 # Split off from libvirt-daemon with libvirt 9.2 (its spec file; Debian's control since 11).
 _SPLIT_LOCKD = {"virtlockd": ("libvirt-daemon-plugin-lockd",)}
 # The spec file of ClusterLabs' ha_cluster_exporter; its unit is called like the package.
@@ -85,13 +89,15 @@ _SUSE_VIRTUALISATION = ("libvirt-daemon-qemu", "libvirt-client", "qemu-x86", "qe
 _SUSE_GFS2 = ("gfs2-utils", "gfs2-kmp-default")
 _SUSE_15_STORAGE = ("dlm-kmp-default", "ocfs2-kmp-default", "ocfs2-tools", "lvm2-lockd")
 _SUSE_16_STORAGE = ("dlm-kmp-default", "lvm2-lockd")
-# openSUSE Leap has no pattern for high availability: the packages of SLES's.
-_LEAP_CLUSTER = ("corosync", "pacemaker", "pacemaker-cli", "resource-agents", "sbd", "libdlm")
+# Named beside the pattern of SLES, which need not require them all. openSUSE Leap has no pattern.
+_SUSE_CLUSTER = ("corosync", "pacemaker", "pacemaker-cli", "resource-agents", "sbd", "libdlm")
+_SUSE_15 = (*_SUSE_CLUSTER, "cluster-glue", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION)
+_SUSE_16 = (*_SUSE_CLUSTER, "fence-agents-sbd", *_SUSE_16_STORAGE, *_SUSE_VIRTUALISATION)
 
-SLES_15 = Platform(
+SLES_15_SP4 = Platform(
     name="SLES 15",
     family="Suse",
-    packages=("patterns-ha-ha_sles", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION),
+    packages=("patterns-ha-ha_sles", *_SUSE_15),
     sbd_config="/etc/sysconfig/sbd",
     fencing_agent="external/sbd",
     libvirt_service="libvirtd",
@@ -100,8 +106,8 @@ SLES_15 = Platform(
     corosync=2,  # 2.4 in all service packs: the module's package list
     optional={
         **_CHOICES,
+        **_SUSE_FILTERS,
         **_SUSE_FIRMWARE,
-        "exporter": (_EXPORTER,),
         "gfs2": _SUSE_GFS2,
         "o2cb": ("ocfs2-tools-o2cb",),
     },
@@ -114,9 +120,13 @@ SLES_15 = Platform(
         "SUSE's spec file of libvirt 10 (modular daemons)",
     ),
 )
+# The exporter came to the High Availability extension with SP5; that of SLES 16.0 lacks it.
+SLES_15 = replace(SLES_15_SP4, optional={**SLES_15_SP4.optional, "exporter": (_EXPORTER,)})
 # Since SP6 libvirt is a set of daemons, one for each driver.
 SLES_15_SP6 = replace(
-    SLES_15, libvirt_service="virtqemud", optional={**SLES_15.optional, **_SPLIT_LOCKD}
+    SLES_15,
+    libvirt_service="virtqemud",
+    optional={**SLES_15.optional, **_SPLIT_LOCKD, **_SUSE_PROXY},
 )
 SLES_15_SP7 = replace(SLES_15_SP6, filesystems=("gfs2", "ocfs2", "xfs", "ext4"), gfs2_from="")
 LEAP_15 = replace(
@@ -124,7 +134,7 @@ LEAP_15 = replace(
     name="openSUSE Leap 15",
     filesystems=Platform.filesystems,
     gfs2_from="",
-    packages=(*_LEAP_CLUSTER, "cluster-glue", *_SUSE_15_STORAGE, *_SUSE_VIRTUALISATION),
+    packages=_SUSE_15,
     sources=("the package names of SLES 15, on which Leap 15 is based",),
 )
 LEAP_15_6 = replace(
@@ -133,12 +143,7 @@ LEAP_15_6 = replace(
 SLES_16 = replace(
     SLES_15_SP7,
     name="SLES 16",
-    packages=(
-        "patterns-ha-ha_sles",
-        "fence-agents-sbd",
-        *_SUSE_16_STORAGE,
-        *_SUSE_VIRTUALISATION,
-    ),
+    packages=("patterns-ha-ha_sles", *_SUSE_16),
     fencing_agent="fence_sbd",
     libvirt_service="virtqemud",
     corosync=3,
@@ -146,13 +151,15 @@ SLES_16 = replace(
     optional={
         **_CHOICES,
         **_SPLIT_LOCKD,
+        **_SUSE_FILTERS,
         **_SUSE_FIRMWARE,
-        "exporter": (_EXPORTER,),
+        **_SUSE_PROXY,
         "fence-agents": (),
         "gfs2": _SUSE_GFS2,
     },
     split_agents=True,
     sources=(
+        "the repository SLE-Product-HA-16.0, as listed in crmsh/report/constants.py of crmsh",
         "SUSE's release notes for High Availability 16.0 (GFS2 replaces OCFS2)",
         "SUSE's kernel updates for SLES 16.0 (dlm-kmp-default, gfs2-kmp-default)",
         "https://github.com/ClusterLabs/crmsh/pull/1462 (fence_sbd in place of external/sbd)",
@@ -161,7 +168,7 @@ SLES_16 = replace(
 LEAP_16 = replace(
     SLES_16,
     name="openSUSE Leap 16",
-    packages=(*_LEAP_CLUSTER, "fence-agents-sbd", *_SUSE_16_STORAGE, *_SUSE_VIRTUALISATION),
+    packages=_SUSE_16,
     sources=("the package names of SLES 16, on which Leap 16 is based",),
 )
 DEBIAN = Platform(
@@ -255,7 +262,8 @@ class Release(NamedTuple):
 
 # What is supported: the rows of docs/reference/platforms.md. Tests name them in marks ``tries``.
 RELEASES = (
-    Release("SLES 15 SP4, SP5", "SLES", (15, 4), SLES_15),
+    Release("SLES 15 SP4", "SLES", (15, 4), SLES_15_SP4),
+    Release("SLES 15 SP5", "SLES", (15, 5), SLES_15),
     Release("SLES 15 SP6", "SLES", (15, 6), SLES_15_SP6),
     Release("SLES 15 SP7", "SLES", (15, 7), SLES_15_SP7),
     Release("Leap 15.5", "Leap", (15, 5), LEAP_15),
@@ -294,6 +302,15 @@ def for_grains(grains: Mapping[str, Any]) -> Platform:
     family = grains.get("os_family") or "?"
     hint = "; ".join(release.name for release in RELEASES)
     raise KvmhaError(f"{name} ({family}) is not a supported platform", hint=hint)
+
+
+def confines_vms(os_release: Mapping[str, str]) -> bool:
+    """Return libvirt's built-in ``security_default_confined`` on the system with ``os_release``.
+
+    SUSE patches it to 0 (its qemu.conf) before 16.1 (the release notes of SLES 16.1, PED-14593).
+    """
+    version = tuple(map(_number, os_release.get("VERSION_ID", "").split(".")))
+    return "suse" not in os_release.get("ID_LIKE", "").split() or version >= (16, 1)
 
 
 def _with_spare_python(platform: Platform, python: str) -> Platform:
