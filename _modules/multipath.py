@@ -16,6 +16,7 @@ __virtual__ = virtual(globals())
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the multipath configuration of this node. Changes nothing.
 
+    Data disks queue and SBD disks do not, also on maps that the pillar does not define.
     Other settings in multipath.conf are kept. The impact is *reload*: maps in use stay available.
     A change that would rename one of them is refused.
 
@@ -33,7 +34,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Write multipath.conf, and start and enable multipathd.
+    """Write multipath.conf, start and enable multipathd, and rebuild an initrd with multipath.
 
     If multipath rejects the file, the previous version is restored and the call fails.
 

@@ -22,17 +22,15 @@ kvmha:
           mutual_user: lab-target
           mutual_secret: san.back
           startup: automatic
-          replacement_timeout: 5s
           noop_interval: 2s
           noop_timeout: 3s
     multipath:
-      defaults: {find_multipaths: "yes", user_friendly_names: "no"}
+      defaults: {user_friendly_names: "no"}
       blacklist:
         devnodes: ["^ubd[a-z]"]
         wwids: ["3600508b1001c.*"]
       aliases:
         - name: vmstore
           wwid: "360000000000000000e00000000010001"
-          options: {no_path_retry: queue}
     filesystems:
       - {name: vmstore, device: /dev/mapper/vmstore, mount: /srv/vmstore, max_nodes: 4}

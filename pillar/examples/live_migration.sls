@@ -10,10 +10,6 @@ kvmha:
       watchdog_timeout: 15s
       watchdog_module: iTCO_wdt
   storage:
-    multipath:
-      aliases:  # guests wait while the array is away
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff664", options: {no_path_retry: queue}}
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff665", options: {no_path_retry: queue}}
     filesystems:
       - name: vmstore
         device: /dev/disk/by-id/dm-uuid-mpath-36001405aa11bb22cc33dd44ee55ff664

@@ -11,9 +11,6 @@ kvmha:
       devices: [/dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff661]
       watchdog_module: softdog
   storage:
-    multipath:
-      aliases:  # guests wait while the array is away
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff664", options: {no_path_retry: queue}}
     ocfs2:
       stack: o2cb
       heartbeat_threshold: 61  # 120 s disk heartbeat timeout, to allow for multipath failover

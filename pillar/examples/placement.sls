@@ -8,9 +8,6 @@ kvmha:
   fencing:
     sbd: {devices: [/dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff661]}
   storage:
-    multipath:
-      aliases:  # guests wait while the array is away
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff664", options: {no_path_retry: queue}}
     filesystems:
       - name: vmstore
         device: /dev/disk/by-id/dm-uuid-mpath-36001405aa11bb22cc33dd44ee55ff664

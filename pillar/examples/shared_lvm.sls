@@ -10,10 +10,6 @@ kvmha:
       devices: [/dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff661]
       watchdog_module: iTCO_wdt
   storage:
-    multipath:
-      aliases:  # guests wait while the array is away
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff662", options: {no_path_retry: queue}}
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff663", options: {no_path_retry: queue}}
     lvm: {backend: lvmlockd}   # the default; clvmd on SLES 12 and older
     volume_groups:
       - name: vg-vms

@@ -10,11 +10,6 @@ kvmha:
       devices: [/dev/disk/by-id/scsi-36001405aa11bb22cc33dd44ee55ff661]
       watchdog_module: softdog
   storage:
-    multipath:
-      aliases:  # guests wait while the array is away
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff664", options: {no_path_retry: queue}}
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff665", options: {no_path_retry: queue}}
-        - {wwid: "36001405aa11bb22cc33dd44ee55ff666", options: {no_path_retry: queue}}
     filesystems:
       - name: vmstore          # the first filesystem is the default for VMs
         device: /dev/disk/by-id/dm-uuid-mpath-36001405aa11bb22cc33dd44ee55ff664

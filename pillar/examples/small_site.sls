@@ -45,10 +45,9 @@ kvmha:
           user: works
           secret: array
     multipath:
-      defaults: {max_polling_interval: 10}
       aliases:
         - {name: fence, wwid: "36001405d27e81c94b0a4f3a8c5e60001"}
-        - {name: guests, wwid: "36001405d27e81c94b0a4f3a8c5e60002", options: {no_path_retry: queue}}
+        - {name: guests, wwid: "36001405d27e81c94b0a4f3a8c5e60002"}
     filesystems:
       - {name: guests, type: gfs2, device: /dev/mapper/guests, mount: /srv/guests}
 

@@ -14,13 +14,10 @@ kvmha:
   fencing:
     sbd:
       devices: [/dev/disk/by-id/scsi-3600a098038314f6a4d5d4e4f2d313031]
-      # Longer than multipath takes to switch paths (no_path_retry, fast_io_fail_tmo).
+      # Longer than multipath takes to switch paths (fast_io_fail_tmo).
       watchdog_timeout: 30s
       watchdog_module: iTCO_wdt
   storage:
-    multipath:
-      aliases:  # guests wait while the array is away
-        - {wwid: "3600a098038314f6a4d5d4e4f2d313032", options: {no_path_retry: queue}}
     filesystems:
       - name: vmstore
         device: /dev/disk/by-id/dm-uuid-mpath-3600a098038314f6a4d5d4e4f2d313032

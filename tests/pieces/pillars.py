@@ -200,15 +200,14 @@ def under_selinux() -> Pillar:
 
 
 def _san(alias: str) -> Pillar:
-    """Return the lab's iSCSI target, whose first disk is ``alias`` and queues without a path."""
+    """Return the lab's iSCSI target, whose first disk is ``alias``."""
     target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}
     disk = {"name": alias, "wwid": "360000000000000000e00000000010001"}
     return {
         "iscsi": {"initiator_prefix": "iqn.2026-11.com.example", "targets": [target]},
         "multipath": {
-            "defaults": {"find_multipaths": "yes"},
             "blacklist": {"devnodes": ["^ubd[a-z]"]},
-            "aliases": [disk | {"options": {"no_path_retry": "queue"}}],
+            "aliases": [disk],
         },
     }
 

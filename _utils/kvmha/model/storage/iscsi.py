@@ -61,7 +61,7 @@ class IscsiTarget:
     replacement_timeout: int | None = field(
         "duration",
         "Time after which requests to a lost connection fail. Default: 5s with several "
-        "portals, 2min with one.",
+        "portals or only SBD disks, otherwise no limit.",
         default=None,
         minimum=0,
         example="5s",

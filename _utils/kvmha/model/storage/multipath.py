@@ -20,8 +20,9 @@ class MultipathAlias:
     )
     options: dict[str, str | int | bool] = optional_field(
         "scalars",
-        "Additional multipath.conf settings for this disk.",
-        example={"no_path_retry": "queue"},
+        "Additional multipath.conf settings for this disk. `no_path_retry` is `queue` for data "
+        "disks, and `fail` for SBD disks.",
+        example={"path_selector": "round-robin 0"},
     )
 
 

@@ -28,8 +28,8 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.disks import check_disks, check_initiators
 from kvmha.observing.problems.status import Status
 from kvmha.stack.resources.lvm import base
+from kvmha.stack.resources.storage_watch import data_disks
 from kvmha.stack.storage.format_health import _FULL, FILLING, check_command
-from kvmha.stack.storage.multipath.path_faults import data_disks, not_queueing
 
 
 def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -89,15 +89,16 @@ def not_queued(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the data disks whose map does not queue. One without paths may have stopped by now."""
     maps = snapshot.each(Redundancy)
     for path in data_disks(spec):
-        wwids = {
-            node: disk.wwid
+        nodes = [
+            node
             for node, devices in snapshot.each(Devices).items()
             if node in maps and (disk := devices.disks.get(path))
             if (found := maps[node].paths.get(disk.wwid)) and found.active and not found.queues
-        }
-        if wwids:
-            message, hint = not_queueing(spec, path, min(wwids.values()))
-            yield Problem(", ".join(wwids), message, hint, "DISK_NOT_QUEUEING")
+        ]
+        if nodes:
+            message = f"{path} does not queue I/O: a short outage of the array fails its VMs"
+            hint = f"{DEPLOY} corrects that, unless the pillar sets no_path_retry"
+            yield Problem(", ".join(nodes), message, hint, "DISK_NOT_QUEUEING")
 
 
 def labels(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:

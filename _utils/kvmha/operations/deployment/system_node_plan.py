@@ -172,7 +172,7 @@ def host_facts(
         ],
         "tcp_over_links": not over_links or dlm_tcp_takes_links(runner),
         **host.facts(cluster),
-        **paths.facts(runner, cluster),
+        **paths.facts(cluster),
     }
 
 

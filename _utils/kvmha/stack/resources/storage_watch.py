@@ -47,6 +47,11 @@ def watched(spec: ClusterSpec) -> list[Watched]:
     return list(dict.fromkeys((*filesystems, *groups, *of_vms)))
 
 
+def data_disks(spec: ClusterSpec) -> list[str]:
+    """Return the disks of filesystems, volume groups and VMs."""
+    return list(dict.fromkeys(disk for each in watched(spec) for disk in each.disks))
+
+
 def needed_by(spec: ClusterSpec, vm: Vm) -> list[str]:
     """Return the names of all storage that ``vm`` needs."""
     filesystems = filter(None, (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)))

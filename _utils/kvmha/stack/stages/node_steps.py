@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 
+from kvmha.model import devices
 from kvmha.model import volumes as model_volumes
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.volumes import pool_volumes
@@ -123,6 +124,12 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         yield san("Multipath is configured", "multipath.managed", "multipath.plan")
         yield san("iSCSI sessions are established", "iscsi.logged_in", "iscsi.plan")
         yield Step("SAN disks are present", "kvmha.disks_present")
+        if spec.storage.iscsi.targets:  # some names reveal their WWID only after the login
+            yield Step("Multipath is configured for new disks", "multipath.managed")
+    elif devices.paths(spec):
+        yield Step(
+            "The host's multipath maps are configured", "multipath.managed", "multipath.plan"
+        )
     yield Step(
         "Resized LUNs are rescanned",
         "libvirt_disk.rescanned",

@@ -1,2 +1,3 @@
 storage.multipath.blacklist: null
 storage.multipath.aliases: null
+storage.multipath.defaults.find_multipaths: "yes"

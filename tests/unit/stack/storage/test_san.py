@@ -90,10 +90,10 @@ def test_records_written_once_are_right(folder, example, changed):
     spec = load(changed(example("iscsi"), change_of(folder)))
     desired = iscsi.record(spec.storage.iscsi.targets[0], SECRETS)
     before = observed(folder, desired)
-    written = dict(iscsi.edited(spec, SECRETS, before.records))
+    written = dict(iscsi.edited(spec, SECRETS, before))
     after = {p: {name: written.get(name, text) for name, text in files.items()}
              for p, files in before.records.items()}  # fmt: skip
-    assert dict(iscsi.edited(spec, SECRETS, after)) == {}
+    assert dict(iscsi.edited(spec, SECRETS, iscsi.Observed(records=after))) == {}
     for text in written.values():
         assert text.startswith("# BEGIN RECORD 2.1.8\n")
         assert text.endswith("# END RECORD\n")
@@ -108,13 +108,12 @@ def test_missing_secrets_are_named_all_at_once(example):
 
 
 def test_times_follow_the_number_of_paths(example, changed):
-    timeout = "storage.iscsi.targets[0].replacement_timeout"
-    both = load(changed(example("iscsi"), {timeout: None})).storage.iscsi.targets[0]
-    portals = {timeout: None, "storage.iscsi.targets[0].portals": ["192.168.56.1"]}
+    both = load(example("iscsi")).storage.iscsi.targets[0]
+    portals = {"storage.iscsi.targets[0].portals": ["192.168.56.1"]}
     single = load(changed(example("iscsi"), portals)).storage.iscsi.targets[0]
     key = "node.session.timeo.replacement_timeout"
     assert iscsi.record(both, SECRETS)[key] == "5"
-    assert iscsi.record(single, SECRETS)[key] == "120"
+    assert iscsi.record(single, SECRETS)[key] == "-1"
 
 
 @pytest.mark.parametrize("portals", [[], ["192.168.56.2"]])
@@ -138,14 +137,14 @@ def test_logging_out_is_refused_while_a_disk_is_in_use():
 
 @cases("multipath")
 def test_multipath_case_gives_its_plan_and_file(folder, example, changed):
-    wanted = desired_conf(load(changed(example("iscsi"), change_of(folder))))
+    spec = load(changed(example("iscsi"), change_of(folder)))
     before = (folder / "before.conf").read_text()
-    desired = unhidden(wanted, {FILE: before}, {})
+    desired = unhidden(desired_conf(spec, {FILE: before}, {}), {FILE: before}, {})
     lines = "\n".join(change.text() for change in multipath_format.diff(before, desired))
     assert lines == (folder / "plan.txt").read_text().strip()
     after = multipath_format.edit(before, desired)
     assert after == (folder / "after.conf").read_text()
-    desired = unhidden(wanted, {FILE: after}, {})
+    desired = unhidden(desired_conf(spec, {FILE: after}, {}), {FILE: after}, {})
     assert multipath_format.diff(after, desired) == ()
     assert multipath_format.edit(after, desired) == after
 
@@ -159,7 +158,7 @@ def test_multipath_case_gives_its_plan_and_file(folder, example, changed):
     ],
 )
 def test_an_alias_that_is_hidden_by_more_than_its_wwid_is_refused(example, entry, exception, named):
-    desired = desired_conf(load(example("iscsi")))
+    desired = desired_conf(load(example("iscsi")), {}, {})
     (wwid,) = desired.disks
     paths = {wwid: [DiskPath(name, "IET", "VIRTUAL-DISK") for name in ("sdb", "sdc")]}
     texts = {

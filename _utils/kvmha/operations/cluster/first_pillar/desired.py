@@ -89,8 +89,6 @@ def _fencing(draft: Draft) -> Iterator[str]:
         yield from (f"        - {_device(name, disk)}" for name, disk in _sbd(draft).items())
     else:
         yield "      devices: []  # Diskless: the watchdog resets a node that loses quorum."
-    if any(disk.paths > 1 for disk in draft.sbd):
-        yield "      watchdog_timeout: 30s  # Must be longer than a multipath failover."
     if draft.watchdog == SOFTDOG:
         yield "      # softdog may not fire if the kernel hangs. Prefer a hardware watchdog."
     else:
@@ -108,31 +106,16 @@ def _device(alias: str, disk: SharedDisk) -> str:
     return f"{yaml_line(path)}  # {rounded_size(disk.size)}"
 
 
-def _multipath_entry(name: str, disk: SharedDisk) -> Iterator[str]:
-    if disk.unjoined_wwid:
-        yield f"        - name: {name}"
-        yield f'          wwid: "{disk.unjoined_wwid}"'
-    elif name == _STORE and disk.map_wwid:
-        yield f"        - wwid: {yaml_line(disk.map_wwid)}"
-    else:
-        return
-    if name == _STORE:
-        yield "          options: {no_path_retry: queue}  # Guests wait while the array is away."
-
-
 def _storage(draft: Draft) -> Iterator[str]:
     disks = _sbd(draft) | ({_STORE: draft.disk} if draft.disk else {})
-    entries = [line for name, disk in disks.items() for line in _multipath_entry(name, disk)]
-    if entries or draft.disk:
+    unjoined = {name: disk.unjoined_wwid for name, disk in disks.items() if disk.unjoined_wwid}
+    if unjoined or draft.disk:
         yield "  storage:"
-    if any(disk.unjoined_wwid for disk in disks.values()):
+    if unjoined:
         yield "    multipath:  # Joins the paths to each disk as /dev/mapper/NAME."
-        yield '      defaults: {find_multipaths: "yes"}'
-    elif entries:
-        yield "    multipath:"
-    if entries:
         yield "      aliases:"
-        yield from entries
+        for name, wwid in unjoined.items():
+            yield f'        - {{name: {name}, wwid: "{wwid}"}}'
     if draft.disk:
         yield "    filesystems:  # The first deployment formats the disk if it is still blank."
         yield f"      - name: {_STORE}"

@@ -72,7 +72,7 @@ class SharedDisk:
     """A disk that all hosts have.
 
     ``obstacle`` is why it cannot be used. ``unjoined_wwid`` is its WWID if it has several paths
-    that multipath has yet to join, and ``map_wwid`` if it has a map on every host.
+    that multipath has yet to join.
     """
 
     path: str
@@ -80,7 +80,6 @@ class SharedDisk:
     paths: int = 1
     has_wwid: bool = False
     unjoined_wwid: str = ""
-    map_wwid: str = ""
     obstacle: str = ""
 
     def __str__(self) -> str:
@@ -173,7 +172,6 @@ def _shared(views: Mapping[str, Disk]) -> SharedDisk:
         paths=max(disk.paths for disk in disks),
         has_wwid=bool(first.wwid),
         unjoined_wwid=first.wwid if is_unjoined and not obstacles else "",
-        map_wwid=first.wwid if all(disk.is_multipath for disk in disks) else "",
         obstacle=printable.short(obstacles[0]) if obstacles else "",
     )
 

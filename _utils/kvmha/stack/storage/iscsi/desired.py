@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
@@ -14,6 +15,14 @@ from kvmha.model.storage.iscsi import IscsiTarget, portal
 from kvmha.stack.storage.iscsi import format as iscsi_format
 
 _AUTH = "node.session.auth"
+_REPLACEMENT = "node.session.timeo.replacement_timeout"
+_UNLIMITED, _SOON = "-1", "5"
+RULE_FILE = "/etc/udev/rules.d/90-kvmha-iscsi.rules"
+_RULE = (
+    'ACTION=="add", SUBSYSTEM=="block", ENV{{DEVTYPE}}=="disk", '
+    'ENV{{ID_PATH}}=="*-iscsi-{iqn}-lun-*", ENV{{DM_MULTIPATH_DEVICE_PATH}}!="1", '
+    'ATTR{{device/scsi_disk/*/max_retries}}="-1"\n'
+)
 _SECRETS = (f"{_AUTH}.password", f"{_AUTH}.password_in")
 
 
@@ -40,6 +49,23 @@ class Path:
 
 
 @immutable
+class Session:
+    """A session in the kernel, logged in or not, and what it carries.
+
+    ``timeout`` is the file of its replacement timeout, and ``seconds`` the value in force.
+    ``retries`` has the value of each disk's file ``max_retries``. ``data`` are the pillar's data
+    disks that are on it without multipath.
+    """
+
+    timeout: str
+    seconds: str
+    retries: Mapping[str, str] = field(default_factory=dict)
+    data: tuple[str, ...] = ()
+    has_sbd: bool = False
+    has_maps: bool = False
+
+
+@immutable
 class Observed:
     """What there is on a node.
 
@@ -51,6 +77,8 @@ class Observed:
     initiator: str | None = None
     records: Mapping[Path, Mapping[str, str]] = field(default_factory=dict, repr=False)
     sessions: Collection[Path] = ()
+    running: Mapping[Path, Session] = field(default_factory=dict)
+    rules: str = ""  # for udev
 
     @property
     def digest(self) -> str:
@@ -70,19 +98,61 @@ def initiator(spec: ClusterSpec, node: str) -> str:
     return f"{prefix}:{node}".lower() if prefix else ""
 
 
-def record(target: IscsiTarget, secrets: Mapping[str, str]) -> dict[str, str | None]:
-    """Return the settings that a record of ``target`` must have; None: it must not be set.
+def replacement(target: IscsiTarget, session: Session | None) -> str:
+    """Return the seconds after which a lost path fails its requests; empty if multipathd sets them.
 
-    A lost path fails its requests after ``replacement_timeout``. Where multipath has another,
-    that is to be soon; with a single one it is worth to wait (open-iscsi's README, 8.1 and 8.2).
+    Where multipath takes over, and for SBD, that is soon. A data disk with a single path waits
+    without a limit (open-iscsi's README, 8.1 and 8.2), also beside an SBD disk.
     """
-    replacement = target.replacement_timeout
-    if replacement is None:
-        replacement = 5_000 if len(target.portals) > 1 else 120_000
+    if target.replacement_timeout is not None:
+        return str(target.replacement_timeout // 1000)
+    if len(target.portals) > 1:
+        return _SOON
+    if session and session.has_maps:
+        return _SOON if session.seconds == _UNLIMITED else ""
+    return _SOON if session and session.has_sbd and not session.data else _UNLIMITED
+
+
+def rules(spec: ClusterSpec) -> str:
+    """Return the udev rules that let the disks of single portals retry without a limit.
+
+    An array answers the first request after its return with a unit attention. The kernel then
+    fails a request that is older than its retries allow, 180 s (``scsi_cmd_runtime_exceeced``).
+    """
+    single = [target.iqn for target in spec.storage.iscsi.targets if len(target.portals) == 1]
+    lines = "".join(_RULE.format(iqn=re.sub(r"[^\w.:-]", "?", iqn)) for iqn in single)
+    return f"# Managed by kvmha.\n{lines}" if lines else ""
+
+
+def live_values(spec: ClusterSpec, observed: Observed) -> Iterator[tuple[Change, str, str]]:
+    """Yield what the running sessions take at once: the change, a file in sysfs, and its value."""
+    for target in spec.storage.iscsi.targets:
+        for path in paths_of(target):
+            if not (session := observed.running.get(path)) or path not in observed.sessions:
+                continue
+            seconds = replacement(target, session)
+            is_ours = not session.has_maps or session.seconds == _UNLIMITED
+            if is_ours and seconds != session.seconds:
+                value = "off" if seconds == _UNLIMITED else seconds
+                change = Change.between(f"{path}:recovery_tmo", session.seconds, seconds)
+                yield change, session.timeout, value
+            retries = session.retries if len(target.portals) == 1 and not session.has_maps else {}
+            for file, count in retries.items():
+                if count != _UNLIMITED:
+                    lun = file.split("/")[-2].rpartition(":")[2]
+                    address = f"{path}:lun[{lun}].max_retries"
+                    yield Change.between(address, count, _UNLIMITED), file, _UNLIMITED
+
+
+def record(
+    target: IscsiTarget, secrets: Mapping[str, str], session: Session | None = None
+) -> dict[str, str | None]:
+    """Return the settings that a record of ``target`` must have; None: it must not be set."""
+    seconds = replacement(target, session)
     return {
         "node.startup": target.startup,
         "node.conn[0].startup": target.startup,
-        "node.session.timeo.replacement_timeout": str(replacement // 1000),
+        **({_REPLACEMENT: seconds} if seconds else {}),
         "node.conn[0].timeo.noop_out_interval": str(target.noop_interval // 1000),
         "node.conn[0].timeo.noop_out_timeout": str(target.noop_timeout // 1000),
         f"{_AUTH}.authmethod": "CHAP" if target.user else "None",
@@ -110,32 +180,50 @@ def plan(spec: ClusterSpec, node: str, secrets: Mapping[str, str], observed: Obs
     """Return what makes ``node`` logged in to every target of the pillar.
 
     Records and sessions of other targets are not looked at. Passwords are not
-    shown. What changes in the record of a path that is logged in counts from its next
-    login; it is not logged out for that.
+    shown. A path that is logged in takes its replacement timeout at once, and other settings at
+    its next login; it is not logged out for that.
     """
     refuse_missing(spec, secrets)
     changes = list(_initiator(spec, node, observed))
+    if observed.rules != (text := rules(spec)):
+        old = "other rules" if observed.rules else None
+        new = "disks with one portal retry without a limit" if text else None
+        changes.append(Change.between("udev:iscsi", old, new))
     notes = []
     for target in spec.storage.iscsi.targets:
-        desired = record(target, secrets)
         for path in paths_of(target):
+            session = observed.running.get(path)
+            _refuse_mixed(target, path, session)
+            desired = record(target, secrets, session)
             differences = list(_record(path, desired, observed.records.get(path, {})))
             changes += differences
             if path not in observed.sessions:
                 changes.append(Change(Action.RUN, f"{path}:session", None, "log in"))
-            elif differences:
+            elif any(not it.address.endswith(_REPLACEMENT) for it in differences):
                 notes.append(f"{path} is logged in: the new settings take effect at the next login")
+    changes += (change for change, _, _ in live_values(spec, observed))
     return Plan(tuple(changes), observed.digest, tuple(notes))
 
 
+def _refuse_mixed(target: IscsiTarget, path: Path, session: Session | None) -> None:
+    is_default = len(target.portals) == 1 and target.replacement_timeout is None
+    if is_default and session and session.has_maps and session.data:
+        raise Refused(
+            f"{', '.join(session.data)} fails I/O within seconds without its array: it is not on "
+            f"multipath, which shortens the timeout of {path} for other disks",
+            hint="give it a name in storage.multipath.aliases and use /dev/mapper/NAME, or accept "
+            "that with replacement_timeout: 5s",
+        )
+
+
 def edited(
-    spec: ClusterSpec, secrets: Mapping[str, str], records: Mapping[Path, Mapping[str, str]]
+    spec: ClusterSpec, secrets: Mapping[str, str], observed: Observed
 ) -> Iterator[tuple[str, str]]:
     """Yield name and new text of every record file that is not as it must be."""
     for target in spec.storage.iscsi.targets:
-        desired = record(target, secrets)
         for path in paths_of(target):
-            for name, text in records.get(path, {}).items():
+            desired = record(target, secrets, observed.running.get(path))
+            for name, text in observed.records.get(path, {}).items():
                 settings = iscsi_format.parse(text)
                 if any(settings.get(key) != value for key, value in desired.items()):
                     yield name, iscsi_format.edit(text, desired)

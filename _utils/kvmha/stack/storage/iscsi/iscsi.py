@@ -11,6 +11,7 @@ host, and the settings are written into its file, which is root's alone.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path as File
 
 from kvmha.core import files
@@ -18,9 +19,10 @@ from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.plan import Action, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.disks import blockdev, openers
+from kvmha.stack.disks import blockdev, openers, stacking
+from kvmha.stack.resources.storage_watch import data_disks
 from kvmha.stack.storage.iscsi import desired
-from kvmha.stack.storage.iscsi.desired import Observed, Path
+from kvmha.stack.storage.iscsi.desired import RULE_FILE, Observed, Path, Session
 
 INITIATOR = "etc/iscsi/initiatorname.iscsi"
 # Where distributions have open-iscsi keep its records: dbroot of its build.
@@ -45,6 +47,27 @@ def observe(root: File = File("/")) -> Observed:
     return Observed(initiator_name(root), _records(root), frozenset(sessions(root)))
 
 
+def observe_for(spec: ClusterSpec, root: File = File("/")) -> Observed:
+    """Return the same, with the timeouts in force and the disks of ``spec`` in each session."""
+    paths = (*data_disks(spec), *spec.fencing.disks)
+    below = {path: {disk.name for disk in stacking.disks_below(path, root)} for path in paths}
+    running = {}
+    for path, folder in _session_folders(root):
+        disks = _disks(folder)
+        carried = [name for name in below if any(disk.name in below[name] for disk in disks)]
+        retries = (file for disk in disks for file in disk.glob("device/scsi_disk/*/max_retries"))
+        running[path] = Session(
+            str(folder / "recovery_tmo"),
+            _value(folder / "recovery_tmo").replace("off", "-1"),
+            {str(file): _value(file) for file in retries},
+            tuple(name for name in carried if name not in spec.fencing.disks),
+            has_sbd=any(name in spec.fencing.disks for name in carried),
+            has_maps=any(stacking.map_wwid(it) for disk in disks for it in disk.glob("holders/*")),
+        )
+    rules = files.read(files.below(root, RULE_FILE)) or ""
+    return replace(observe(root), running=running, rules=rules)
+
+
 def initiator_name(root: File = File("/")) -> str | None:
     """Return this node's initiator name, None where it has none yet."""
     for line in (files.read(root / INITIATOR) or "").splitlines():
@@ -56,19 +79,31 @@ def initiator_name(root: File = File("/")) -> str | None:
 
 def sessions(root: File = File("/")) -> dict[Path, list[str]]:
     """Return path -> names of its disks (``sda``), of every session that is logged in."""
-    disks_by_path: dict[Path, list[str]] = {}
-    folder = root / SESSIONS
-    for session in sorted(folder.iterdir()) if folder.is_dir() else ():
-        if (files.read(session / "state") or "").strip() != "LOGGED_IN":
-            continue
+    return {
+        path: [disk.name for disk in _disks(folder)]
+        for path, folder in _session_folders(root)
+        if _value(folder / "state") == "LOGGED_IN"
+    }
+
+
+def _session_folders(root: File) -> Iterator[tuple[Path, File]]:
+    for session in sorted((root / SESSIONS).glob("session*")):
         number = session.name.removeprefix("session")
         connection = root / CONNECTIONS / f"connection{number}:0"
-        address = (files.read(connection / "persistent_address") or "").strip()
-        port = (files.read(connection / "persistent_port") or "0").strip()
-        iqn = (files.read(session / "targetname") or "").strip()
-        disks = (session / "device").glob("target*/*/block/*")
-        disks_by_path[Path(iqn, address, int(port))] = sorted(disk.name for disk in disks)
-    return disks_by_path
+        port = _value(connection / "persistent_port") or "0"
+        address = _value(connection / "persistent_address")
+        yield Path(_value(session / "targetname"), address, int(port)), session
+
+
+def _disks(session: File) -> list[File]:
+    return sorted((session / "device").glob("target*/*/block/*"), key=lambda disk: disk.name)
+
+
+def _value(file: File) -> str:
+    try:
+        return (files.read(file) or "").strip()
+    except OSError:  # the kernel refuses to tell of a connection that is down
+        return ""
 
 
 def pending(spec: ClusterSpec, root: File = File("/")) -> list[str]:
@@ -80,7 +115,7 @@ def pending(spec: ClusterSpec, root: File = File("/")) -> list[str]:
 
 def plan(spec: ClusterSpec, node: str, secrets: Mapping[str, str]) -> Plan:
     """Return what makes this node, called ``node``, logged in to the pillar's targets."""
-    return desired.plan(spec, node, secrets, observe())
+    return desired.plan(spec, node, secrets, observe_for(spec))
 
 
 def apply(
@@ -99,12 +134,27 @@ def apply(
     for path in paths:
         if str(path) in addresses:
             _iscsiadm(runner, path, "--op", "new")
-    for name, text in desired.edited(spec, secrets, _records(File("/"))):
-        files.write(name, text, mode=0o600)
+    if "udev:iscsi" in addresses:
+        if text := desired.rules(spec):
+            files.write(RULE_FILE, text, mode=0o644)
+        else:
+            files.remove(RULE_FILE)
+        runner.run(["udevadm", "control", "--reload"])
+    configure(spec, secrets)
     logins = [path for path in paths if f"{path}:session" in addresses]
     _run_for_all(logins, lambda path: _iscsiadm(runner, path, "--login"))
     if logins:
         runner.run(["udevadm", "settle", "--timeout=30"], ok=None)
+        configure(spec, secrets)  # only now is it known which disks a session carries
+
+
+def configure(spec: ClusterSpec, secrets: Mapping[str, str], root: File = File("/")) -> None:
+    """Write the records, and give the running sessions their timeouts."""
+    observed = observe_for(spec, root)
+    for name, text in desired.edited(spec, secrets, observed):
+        files.write(name, text, mode=0o600)
+    for _, name, value in desired.live_values(spec, observed):
+        files.set_value(File(name).resolve(), value)
 
 
 def plan_out(iqn: str, portals: Sequence[str]) -> Plan:

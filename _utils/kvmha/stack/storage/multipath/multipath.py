@@ -11,31 +11,43 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.disks import blockdev, identity, openers
+from kvmha.stack.disks import blockdev, identity, openers, stacking
 from kvmha.stack.host import services
 from kvmha.stack.host.services import Unit
+from kvmha.stack.resources.storage_watch import data_disks
 from kvmha.stack.storage.health import wwids
 from kvmha.stack.storage.multipath import format as multipath_format
+from kvmha.stack.storage.multipath import initrd
 from kvmha.stack.storage.multipath.blacklist import DiskPath
-from kvmha.stack.storage.multipath.desired import FILE, desired_conf, unhidden
+from kvmha.stack.storage.multipath.desired import (
+    FILE,
+    desired_conf,
+    refuse_overridden,
+    required_maps,
+    unhidden,
+)
 from kvmha.stack.storage.multipath.renames import new_name
 
 CONF = Path(FILE)
 MAPPER = Path("/dev/mapper")
 _DROP_INS = Path("/etc/multipath/conf.d")
+_WWIDS, _ADD = "/etc/multipath/wwids", "multipath.wwids:"
 _COMPLAINT = re.compile(r"multipath\.conf.*line \d+.*", re.IGNORECASE)
 
 
 def plan(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return what makes multipath run here as the pillar says; nothing where it says nothing.
+    """Return what makes multipath run here as the pillar says.
 
+    Without ``storage.multipath``, only the host's existing maps of the cluster's disks count.
     Raises KvmhaError for an alias that the blacklist hides, unless an exception can be added, and
-    Refused if a map in use would be renamed.
+    Refused if a map in use would be renamed, or another file keeps a data disk from queueing.
     """
-    if not spec.storage.multipath.used:
+    is_used, maps = spec.storage.multipath.used, _maps_below(spec)
+    if not (is_used or any(maps.values())):
         return Plan()
     texts = _texts()
-    desired = unhidden(desired_conf(spec), texts, disk_paths())
+    desired = unhidden(desired_conf(spec, texts, maps), texts, disk_paths())
+    refuse_overridden(spec, desired, texts)
     notes = tuple(
         f"{name} overrides the pillar's {', '.join(keys)} (hint: remove that from the file)"
         for name, text in texts.items()
@@ -44,8 +56,9 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
     changes = multipath_format.diff(texts[FILE], desired)
     if changes:
         _refuse_renames(multipath_format.edit(texts[FILE], desired))
-    units = services.plan(runner, [Unit("multipathd", running=True)])
-    return Plan.joined([Plan(changes, fingerprint(texts), notes), units])
+    conf = Plan((*changes, *_unknown_wwids(spec, texts[FILE])), fingerprint(texts), notes)
+    units = services.plan(runner, [Unit("multipathd", running=True)]) if is_used else Plan()
+    return Plan.joined([conf, units, initrd.plan(is_changing=bool(changes))])
 
 
 def apply(runner: Runner, spec: ClusterSpec, todo: Plan) -> None:
@@ -53,11 +66,32 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan) -> None:
 
     Raises KvmhaError, the old file back in its place, where multipath does not know a word.
     """
-    if any(change.address.startswith("multipath.conf:") for change in todo.changes):
+    addresses = [change.address for change in todo.changes]
+    if any(address.startswith("multipath.conf:") for address in addresses):
         texts = _texts()
-        desired = unhidden(desired_conf(spec), texts, disk_paths())
+        desired = unhidden(desired_conf(spec, texts, _maps_below(spec)), texts, disk_paths())
         write(runner, multipath_format.edit(texts[FILE], desired))
+    if added := [it.removeprefix(_ADD) for it in addresses if it.startswith(_ADD)]:
+        for wwid in added:
+            runner.run(["multipath", "-a", wwid])
+        _reconfigure(runner)
     services.apply(runner, todo)
+    initrd.apply(runner, todo)
+
+
+def _maps_below(spec: ClusterSpec) -> dict[str, list[str]]:
+    return {path: stacking.map_wwids(path) for path in (*data_disks(spec), *spec.fencing.disks)}
+
+
+def _unknown_wwids(spec: ClusterSpec, text: str) -> list[Change]:
+    """Return the entries for multipath's list of WWIDs, which gives a single path its map."""
+    path = multipath_format.Conf(text).defaults().get("wwids_file", _WWIDS)
+    known = (files.read(Path(path).resolve()) or "").splitlines()
+    return [
+        Change(Action.CREATE, f"{_ADD}{wwid}", None, "a map", Disruption.RELOAD)
+        for wwid in required_maps(spec)
+        if f"/{wwid}/" not in known
+    ]
 
 
 def _refuse_renames(text: str) -> None:
@@ -105,12 +139,14 @@ def plan_absent(alias: str) -> Plan:
     ]
     if changes:
         _refuse_renames(multipath_format.without(text, alias))
+        changes += initrd.plan(is_changing=True).changes
     return Plan(tuple(changes), fingerprint(text))
 
 
 def apply_absent(runner: Runner, alias: str) -> None:
     """Do what ``plan_absent`` said."""
     write(runner, multipath_format.without(files.read(CONF) or "", alias))
+    initrd.apply(runner, initrd.plan(is_changing=True))
 
 
 def write(runner: Runner, text: str) -> None:
@@ -130,7 +166,11 @@ def write(runner: Runner, text: str) -> None:
             "multipath rejected the configuration: " + "; ".join(complaints),
             hint="see multipath.conf(5); the change to the file was rolled back",
         )
-    # Fails where the daemon does not run: it reads the file when it starts.
+    _reconfigure(runner)
+
+
+def _reconfigure(runner: Runner) -> None:
+    # Fails where the daemon does not run: it reads its files when it starts.
     runner.run(["multipathd", "reconfigure"], ok=None)
 
 

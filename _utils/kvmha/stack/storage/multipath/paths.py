@@ -2,42 +2,60 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
-from kvmha.core.errors import CommandFailed
-from kvmha.core.runner import Runner
 from kvmha.model import devices
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.disks import identity
-from kvmha.stack.storage.multipath.format import Conf
-from kvmha.stack.storage.multipath.path_faults import (
-    DiskMap,
-    SinglePath,
-    data_disks,
-    data_notes,
-    sbd_notes,
-)
-from kvmha.stack.storage.multipath.warnings import aliased_sbd_disks
+from kvmha.stack.disks import identity, stacking
+from kvmha.stack.resources.storage_watch import data_disks
+from kvmha.stack.storage.multipath.path_faults import SinglePath, sbd_notes
 
 _ROOT = Path("/")
 _BLOCK = "sys/dev/block"
 
 
-def facts(runner: Runner, spec: ClusterSpec, root: Path = _ROOT) -> dict[str, Any]:
+def facts(spec: ClusterSpec, root: Path = _ROOT) -> dict[str, Any]:
     """Return sentences for the preflight check: ``path_problems`` and ``path_notes``."""
-    maps = {path: found for path in spec.fencing.disks if (found := _map(runner, path, root))}
-    data = {path: found for path in data_disks(spec) if (found := _map(runner, path, root))}
-    notes = sbd_notes(spec, maps, _defaults(runner)) if maps or aliased_sbd_disks(spec) else ()
+    below = (disk for path in spec.fencing.disks for disk in stacking.disks_below(path, root))
+    links = [link for disk in below if _is_map(disk) for link in disk.glob("slaves/*")]
+    failovers = [_failover(link.resolve(), root) for link in links]
     return {
         "path_problems": [
             str(single)
             for single in single_paths(spec, root)
             if single.map_name or not spec.storage.multipath.used  # else the run starts multipath
         ],
-        "path_notes": [*notes, *data_notes(spec, data)],
+        "path_notes": [
+            *(sbd_notes(spec, max(failovers)) if failovers else ()),
+            *_data_notes(spec, root),
+        ],
     }
+
+
+def _data_notes(spec: ClusterSpec, root: Path) -> Iterator[str]:
+    """Yield the data disks that kvmha cannot let queue, or only together with an SBD disk."""
+    of_sbd = {it: path for path in spec.fencing.disks for it in stacking.map_wwids(path, root)}
+    targets = {target.iqn for target in spec.storage.iscsi.targets}
+    for path in data_disks(spec):
+        for disk in stacking.disks_below(path, root):
+            if sbd := of_sbd.get(stacking.map_wwid(disk)):
+                yield (
+                    f"the SBD disk {sbd} is on the LUN of {path}, which queues I/O without a path "
+                    "and then blocks the fence agent (hint: give SBD a LUN of its own)"
+                )
+            elif (seconds := _failover(disk, root)) and _target(disk, root) not in targets:
+                yield (
+                    f"{path} fails I/O after {seconds}s without its array (hint: put it on "
+                    "multipath, or add its target to storage.iscsi)"
+                )
+
+
+def _target(disk: Path, root: Path) -> str:
+    session = next((name for name in disk.parts if name.startswith("session")), "")
+    return _text(root / "sys/class/iscsi_session" / session / "targetname") if session else ""
 
 
 def single_paths(spec: ClusterSpec, root: Path = _ROOT) -> list[SinglePath]:
@@ -67,25 +85,11 @@ def _disk(path: str, root: Path) -> Path | None:
 
 
 def _is_map(folder: Path) -> bool:
-    return _text(folder / "dm/uuid").startswith("mpath-")
-
-
-def _map(runner: Runner, path: str, root: Path) -> DiskMap | None:
-    disk = _disk(path, root)
-    if disk is None or not _is_map(disk):
-        return None
-    table = _output(runner, "dmsetup", "table", _text(disk / "dm/name"))
-    return DiskMap(
-        wwid=identity.wwid(_text(disk / "dev"), root),
-        queues="queue_if_no_path" in table.split(),
-        failover=max(
-            (_failover(link.resolve(), root) for link in disk.glob("slaves/*")), default=0
-        ),
-    )
+    return bool(stacking.map_wwid(folder))
 
 
 def _failover(path: Path, root: Path) -> int:
-    """Return the seconds for which the transport of ``path`` holds I/O when its link dies."""
+    """Return the seconds for which the transport of ``path`` holds I/O; 0 if unlimited."""
     classes = root / "sys/class"
     for name in path.parts:
         if name.startswith("session"):
@@ -93,25 +97,13 @@ def _failover(path: Path, root: Path) -> int:
                 classes / "iscsi_connection" / f"connection{name.removeprefix('session')}:0"
             )
             pings = _seconds(connection / "recv_tmo") + _seconds(connection / "ping_tmo")
-            return pings + _seconds(classes / "iscsi_session" / name / "recovery_tmo")
+            recovery = classes / "iscsi_session" / name / "recovery_tmo"
+            return 0 if _text(recovery) == "off" else pings + _seconds(recovery)
         if name.startswith("rport-"):
             port = classes / "fc_remote_ports" / name
             is_off = _text(port / "fast_io_fail_tmo") == "off"
             return _seconds(port / ("dev_loss_tmo" if is_off else "fast_io_fail_tmo"))
     return 0
-
-
-def _defaults(runner: Runner) -> dict[str, str]:
-    """Return the defaults that multipathd runs with, else those that it would start with."""
-    running = Conf(_output(runner, "multipathd", "show", "config")).defaults()
-    return running or Conf(_output(runner, "multipath", "-t")).defaults()
-
-
-def _output(runner: Runner, *argv: str) -> str:
-    try:
-        return runner.run(argv, timeout=10).stdout
-    except CommandFailed:  # not installed yet, or not running
-        return ""
 
 
 def _seconds(path: Path) -> int:

@@ -38,19 +38,14 @@ def aliased_sbd_disks(spec: ClusterSpec) -> set[str]:
 def path_warnings(spec: ClusterSpec) -> Iterator[Problem]:
     """Warn of queueing where nothing ends it, and of paths that are slower than SBD's watchdog."""
     multipath, sbd_disks = spec.storage.multipath, aliased_sbd_disks(spec)
-    settings = {"storage.multipath.defaults": multipath.defaults}
     for index, alias in enumerate(multipath.aliases):
-        place = f"storage.multipath.aliases[{index}].options"
-        if alias.wwid not in sbd_disks:
-            settings[place] = alias.options
-        elif str(alias.options.get(RETRY, "fail")) not in FAILS:
+        if alias.wwid in sbd_disks and str(alias.options.get(RETRY, "fail")) not in FAILS:
+            place = f"storage.multipath.aliases[{index}].options.{RETRY}"
             message = "makes an SBD disk queue I/O without a path, which blocks the fence agent"
-            yield Problem(f"{place}.{RETRY}", message, "remove it", "SBD_DISK_QUEUES")
-    for place, values in settings.items():
-        if not spec.storage.failover.enabled and (key := _queues_indefinitely(values)):
-            message = "without storage failover, VMs stay and hang on a host that loses its paths"
-            hint = f"set storage.failover.enabled: true, or a number as {RETRY}"
-            yield Problem(f"{place}.{key}", message, hint, "QUEUES_WITHOUT_FAILOVER")
+            yield Problem(place, message, "remove it", "SBD_DISK_QUEUES")
+    if not spec.storage.failover.enabled and _queues_indefinitely(spec):
+        message = "is off, so VMs stay and hang on a host that loses its paths"
+        yield Problem("storage.failover.enabled", message, "remove it", "QUEUES_WITHOUT_FAILOVER")
     if sbd_disks:
         yield from outlasts(spec, POLLING, polling_of(multipath.defaults))
         yield from outlasts(spec, "a path failover", whole_seconds(timeouts.path_failover(spec)))
@@ -83,8 +78,9 @@ def polling_of(defaults: Mapping[str, object]) -> int:
     return 0
 
 
-def _queues_indefinitely(values: Mapping[str, object]) -> str:
-    """Return the key by which ``values`` queue without a limit; empty if they do not."""
-    if RETRY in values:
-        return RETRY if values[RETRY] == "queue" else ""
-    return "features" if "queue_if_no_path" in str(values.get("features", "")) else ""
+def _queues_indefinitely(spec: ClusterSpec) -> bool:
+    multipath, targets = spec.storage.multipath, spec.storage.iscsi.targets
+    if not multipath.used:
+        return any(len(it.portals) == 1 and it.replacement_timeout is None for it in targets)
+    own = (alias.options.get(RETRY) for alias in multipath.aliases)
+    return "queue" in (multipath.defaults.get(RETRY, "queue"), *own)

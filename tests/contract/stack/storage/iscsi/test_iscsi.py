@@ -138,7 +138,7 @@ print(iscsi.plan(spec, "ha-host1", secrets).text())
 def test_multipath_understands_the_file(inside):
     answer = inside(
         """
-multipath.write(Runner(), multipath.multipath_format.edit("", multipath.desired_conf(spec)))
+multipath.write(Runner(), multipath.multipath_format.edit("", multipath.desired_conf(spec, {}, {})))
 print(Runner().run(["multipath", "-t"]).stdout)
 """
     )
@@ -200,10 +200,31 @@ class NoServices(Runner):
         return super().run(["printf", "%s\\n", *shown.split()])
 folder = Path("/etc/multipath/conf.d")
 folder.mkdir(parents=True, exist_ok=True)
-(folder / "site.conf").write_text("blacklist {\\nwwid .*\\n}\\ndefaults {\\nfind_multipaths no\\n}")
+text = "blacklist {\\nwwid .*\\n}\\ndefaults {\\nuser_friendly_names yes\\n}"
+(folder / "site.conf").write_text(text)
 plan = multipath.plan(NoServices(), spec)
 print(plan.text(), *plan.notes)
 """
     )
     assert "+ multipath.conf:blacklist_exceptions.wwid[360000000000000000e00000000010001]" in answer
-    assert "conf.d/site.conf overrides the pillar's defaults.find_multipaths" in answer
+    assert "conf.d/site.conf overrides the pillar's defaults.user_friendly_names" in answer
+
+
+def test_multipath_remembers_the_disks_that_need_a_map(inside):
+    answer = inside(
+        """
+class NoServices(Runner):
+    def run(self, argv, **more):
+        shown = "Id=multipathd.service LoadState=loaded ActiveState=active UnitFileState=enabled"
+        if list(argv[:2]) == ["multipath", "-a"]:  # it needs the kernel's device mapper
+            multipath.files.write("/etc/multipath/wwids", f"/{argv[2]}/\\n")
+        is_real = list(argv) == ["multipath", "-t"]
+        return super().run(argv if is_real else ["printf", "%s\\n", *shown.split()], **more)
+plan = multipath.plan(NoServices(), spec)
+multipath.apply(NoServices(), spec, plan)
+print(plan.text(), "LEFT", multipath.plan(NoServices(), spec).text())
+"""
+    )
+    planned, _, left = answer.partition("LEFT")
+    assert "+ multipath.wwids:360000000000000000e00000000010001" in planned
+    assert not left.strip()

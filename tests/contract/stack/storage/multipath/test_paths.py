@@ -1,67 +1,14 @@
-"""The paths of a host's disks, in a folder that stands for its root; programs are scripted."""
+"""The paths of a host's disks, in a folder that stands for its root."""
 
 from __future__ import annotations
 
-import os
-import stat
-
 import pytest
-import yaml
 
-from kvmha.core.runner import Result, Runner
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.multipath import multipath
 from kvmha.stack.storage.multipath import paths as multipath_paths
 from kvmha.stack.storage.multipath.blacklist import DiskPath
-
-WWID = "3600a0980000000000000000000000001"
-DISK = f"/dev/disk/by-id/scsi-{WWID}"
-MAJOR = 240  # for local use: no driver has it, and the nodes are never opened
-FC, ISCSI = "host1/rport-1:0-{}/target1:0:0/1:0:0:1", "host2/session{}/target2:0:0/2:0:0:1"
-
-
-class Host(Runner):
-    def __init__(self, root):
-        super().__init__()
-        self.root, self.features, self.polling = root, "0", 10
-        self.paths = []
-
-    def run(self, argv, **_):
-        answers = {
-            "dmsetup": f"0 2097152 multipath {self.features} 0 1 1 service-time 0 1 2 8:16 1 1\n",
-            "multipathd": f"defaults {{\n\tmax_polling_interval {self.polling}\n}}\n",
-        }
-        return Result(tuple(argv), 0, answers[argv[0]], "", 0.0)
-
-    def write(self, folder, **values):
-        (self.root / folder).mkdir(parents=True, exist_ok=True)
-        for name, value in values.items():
-            (self.root / folder / name).write_text(f"{value}\n")
-
-    def block(self, folder, minor, **values):
-        self.write(folder, dev=f"{MAJOR}:{minor}", **values)
-        self.write("sys/dev/block")
-        (self.root / f"sys/dev/block/{MAJOR}:{minor}").symlink_to(self.root / folder)
-
-    def add_paths(self, count, transport=FC):
-        for minor in range(count):
-            folder = f"sys/devices/{transport.format(minor)}/block/sd{'abcd'[minor]}"
-            self.block(folder, minor)
-            self.write(f"{folder}/device", wwid=f"naa.{WWID[1:]}", vendor="NETAPP  ", model="LUN")
-            self.paths.append(self.root / folder)
-
-    def add_map(self, minor=9):
-        folder = "sys/devices/virtual/block/dm-0"
-        self.block(folder, minor)
-        self.write(f"{folder}/dm", uuid=f"mpath-{WWID}", name="mpatha")
-        self.write(f"{folder}/slaves")
-        for path in self.paths:
-            (self.root / folder / "slaves" / path.name).symlink_to(path)
-        return minor
-
-    def name(self, minor):
-        self.write("dev/disk/by-id")
-        os.mknod(self.root / DISK[1:], stat.S_IFBLK, os.makedev(MAJOR, minor))
+from tests.support.sysfs import DISK, FC, ISCSI, TARGET, WWID, Host
 
 
 @pytest.fixture
@@ -74,7 +21,7 @@ def facts(host, example, changed):
     def observe(**storage):
         changes = {f"storage.{key}": value for key, value in storage.items()}
         spec = load(changed(example("lab"), {"fencing.sbd.devices": [DISK], **changes}))
-        return multipath_paths.facts(host, spec, host.root)
+        return multipath_paths.facts(spec, host.root)
 
     return observe
 
@@ -105,35 +52,35 @@ def test_a_map_and_a_disk_with_one_path_pass(host, facts, count):
     assert facts() == {"path_problems": [], "path_notes": []}
 
 
-def test_a_queueing_sbd_disk_is_noted_unless_the_run_mends_it(host, facts):
+def test_an_sbd_disk_on_a_data_lun_is_noted(host, facts):
     host.add_paths(2)
     host.name(host.add_map())
-    host.features = "1 queue_if_no_path"
-    (note,) = facts()["path_notes"]
-    assert f"set no_path_retry fail for {WWID}" in note
-    assert facts(multipath={"defaults": {"find_multipaths": "yes"}})["path_notes"] == []
+    host.block("sys/devices/virtual/block/dm-1", 10)
+    host.write("sys/devices/virtual/block/dm-1/slaves")
+    block = host.root / "sys/devices/virtual/block"
+    (block / "dm-1/slaves/dm-0").symlink_to(block / "dm-0")
+    host.name(10, f"{DISK}-part2")
+    (note,) = facts(**{"filesystems[0].device": f"{DISK}-part2"})["path_notes"]
+    assert "give SBD a LUN of its own" in note
 
 
-def test_a_data_map_that_does_not_queue_is_noted_until_the_hint_is_followed(host, example, changed):
+def test_a_data_disk_that_nothing_lets_wait_is_noted(host, example, changed):
     def notes(changes):
         spec = load(changed(example("lab"), {"storage.filesystems[0].device": DISK, **changes}))
-        return multipath_paths.facts(host, spec, host.root)["path_notes"]
+        return multipath_paths.facts(spec, host.root)["path_notes"]
 
-    host.add_paths(2)
-    host.name(host.add_map())
+    host.add_paths(1, ISCSI)
+    host.name(0)
+    host.write("sys/class/iscsi_session/session0", recovery_tmo=120, targetname=TARGET["iqn"])
     (note,) = notes({})
-    assert note.startswith(f"{DISK} does not queue")
-    entry = yaml.safe_load(note[note.index("{") : note.rindex("}") + 1])
-    assert notes({"storage.multipath": {"aliases": [entry]}}) == []
-    host.features = "1 queue_if_no_path"
-    assert notes({}) == []
+    assert note.startswith(f"{DISK} fails I/O after 120s without its array")
+    assert notes({"storage.iscsi": {"targets": [TARGET]}}) == []
 
 
-def test_the_polling_interval_in_force_is_compared_with_the_watchdog(host, facts):
+def test_a_polling_interval_of_the_pillar_is_compared_with_the_watchdog(host, facts):
     host.add_paths(2)
     host.name(host.add_map())
-    host.polling = 20
-    (note,) = facts()["path_notes"]
+    (note,) = facts(multipath={"defaults": {"max_polling_interval": 20}})["path_notes"]
     assert "15s is not longer than max_polling_interval, 20s" in note
     assert "set max_polling_interval: 10 in storage.multipath.defaults" in note
     assert facts(multipath={"defaults": {"max_polling_interval": 10}})["path_notes"] == []

@@ -81,4 +81,4 @@ def test_a_map_in_use_gets_options_by_its_wwid(planner, device, name, conf):
     keys = [
         change.address.rpartition(".")[2] for change in while_in_use(device, MOUNTED, plan).changes
     ]
-    assert keys == ["no_path_retry"] * 2
+    assert keys == ["find_multipaths", "no_path_retry", "no_path_retry"]

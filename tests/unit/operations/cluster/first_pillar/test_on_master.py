@@ -208,15 +208,13 @@ def test_paths_are_joined_and_existing_multipath_maps_are_used(init, reports):
     spec = spec_of(init(sbd="/dev/disk/by-id/dm-uuid-mpath-31"))
     assert [alias.wwid for alias in spec.storage.multipath.aliases] == [WWID]
     assert spec.storage.filesystems[0].device == "/dev/mapper/vmstore"
-    assert spec.fencing.sbd.watchdog_timeout == 30_000
+    assert spec.fencing.sbd.watchdog_timeout == 15_000
 
 
-@pytest.mark.parametrize(("is_multipath", "name"), [(False, "vmstore"), (True, None)])
-def test_the_data_disk_queues_and_an_existing_map_keeps_its_name(init, reports, is_multipath, name):
+def test_an_existing_map_needs_no_entry(init, reports):
     for report in reports.values():
-        disk(report, "vmstore").update(wwid=WWID, paths=2, is_multipath=is_multipath)
-    (entry,) = spec_of(init()).storage.multipath.aliases
-    assert (entry.wwid, entry.name, entry.options) == (WWID, name, {"no_path_retry": "queue"})
+        disk(report, "vmstore").update(wwid=WWID, paths=2, is_multipath=True)
+    assert not spec_of(init()).storage.multipath.used
 
 
 def test_partitions_and_local_names_are_not_stable():
