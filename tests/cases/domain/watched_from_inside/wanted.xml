@@ -17,12 +17,12 @@
   <on_crash>destroy</on_crash>
   <devices>
     <disk type="file" device="disk">
-      <driver name="qemu" type="qcow2" cache="none"/>
+      <driver name="qemu" type="qcow2" cache="none" error_policy="stop" rerror_policy="report"/>
       <source file="/srv/vmstore/db1/disk0.qcow2"/>
       <target dev="vda" bus="virtio"/>
     </disk>
     <disk type="file" device="disk">
-      <driver name="qemu" type="raw" cache="none"/>
+      <driver name="qemu" type="raw" cache="none" error_policy="stop" rerror_policy="report"/>
       <source file="/srv/vmstore/db1/disk1.raw"/>
       <target dev="vdb" bus="virtio"/>
     </disk>
@@ -45,6 +45,6 @@
     <watchdog model="i6300esb" action="poweroff"/>
   </devices>
   <metadata>
-    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[vdb] interface[52:54:00:91:e1:36] serial memballoon channel[org.qemu.guest_agent.0] watchdog @type name memory currentMemory vcpu os.type@arch os.type@machine os.type features.acpi features.apic clock@offset on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[vdb]@type disk[vdb]@device disk[vdb].driver@name disk[vdb].driver@type disk[vdb].driver@cache disk[vdb].source@file disk[vdb].target@dev disk[vdb].target@bus interface[52:54:00:91:e1:36]@type interface[52:54:00:91:e1:36].mac@address interface[52:54:00:91:e1:36].source@bridge interface[52:54:00:91:e1:36].model@type serial@type serial.source@path serial.source@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name watchdog@model watchdog@action</kvmha:owned>
+    <kvmha:owned xmlns:kvmha="urn:kvmha:domain:1">disk[vda] disk[vdb] interface[52:54:00:91:e1:36] serial memballoon channel[org.qemu.guest_agent.0] watchdog @type name memory currentMemory vcpu os.type@arch os.type@machine os.type features.acpi features.apic clock@offset on_poweroff on_reboot on_crash disk[vda]@type disk[vda]@device disk[vda].driver@name disk[vda].driver@type disk[vda].driver@cache disk[vda].driver@error_policy disk[vda].driver@rerror_policy disk[vda].source@file disk[vda].target@dev disk[vda].target@bus disk[vdb]@type disk[vdb]@device disk[vdb].driver@name disk[vdb].driver@type disk[vdb].driver@cache disk[vdb].driver@error_policy disk[vdb].driver@rerror_policy disk[vdb].source@file disk[vdb].target@dev disk[vdb].target@bus interface[52:54:00:91:e1:36]@type interface[52:54:00:91:e1:36].mac@address interface[52:54:00:91:e1:36].source@bridge interface[52:54:00:91:e1:36].model@type serial@type serial.source@path serial.source@append serial.target@port memballoon@model channel[org.qemu.guest_agent.0]@type channel[org.qemu.guest_agent.0].target@type channel[org.qemu.guest_agent.0].target@name watchdog@model watchdog@action</kvmha:owned>
   </metadata>
 </domain>

@@ -32,6 +32,8 @@ from kvmha.stack.vms.domain.merge import owned
 RECORD, SEED, ANSWERS = "disks.json", "seed.iso", "answers.iso"
 STARTED, FILLED, FINISHED = "started", "filled", "finished"
 INSTALL = "install"  # ends the address of an unattended installation
+_POLICY = {"error_policy": "stop", "rerror_policy": "report"}
+_DRIVER = "devices/disk[target/@dev=$target]/driver"
 # Targets for media: from the end of the first SATA controller, and far behind any virtio disk.
 _TARGETS = {
     "sata": [f"sd{letter}" for letter in "fedcbaghijklmnopqrstuvwxyz"],
@@ -169,8 +171,9 @@ def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
         kind, source = ("block", "dev") if disk.is_block else ("file", "file")
         element = domain.add(devices, "disk", type=kind, device="disk")
         form = disk.format or (disk.file and formats.get(target)) or new_format(vm, disk)
+        policy = _error_policy(vm, disk, target, stored)
         # The page cache of one node must never hold what another one has to read.
-        domain.add(element, "driver", name="qemu", type=form, cache="none")
+        domain.add(element, "driver", name="qemu", type=form, cache="none", **policy)
         domain.add(element, "source", **{source: disk_sources.path_of(spec, vm, disk)})
         domain.add(element, "target", dev=target, bus=disk.bus)
     if any(disk.bus == "scsi" for disk in vm.disks):
@@ -181,6 +184,22 @@ def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
     if vm.driver_disk:  # the VM starts without it
         had |= dict.fromkeys(_driver_drives(spec, vm, stored), vm.driver_disk)
         add_medium(devices, vm.driver_disk, had).find("source").set("startupPolicy", "optional")
+
+
+def _error_policy(vm: Vm, disk: Disk, target: str, stored: Any) -> dict[str, str]:
+    """Let a failed write pause the guest, which the resource agent resumes: no write is lost.
+
+    A bad sector must not pause it for ever, so failed reads still reach it. So do all errors of a
+    disk that guests share. A policy from the pillar, or one that was set by hand, stays.
+    """
+    entries = _settings(vm, disk)
+    if any(disk_sources.is_shared(it) or "error_policy" in it.driver for it in entries):
+        return {}
+    drivers = [] if stored is None else select(stored, _DRIVER, target=target)
+    for key in (key for driver in drivers for key in _POLICY if key in driver.attrib):
+        if f"disk[{target}].driver@{key}" not in owned(stored):
+            return {}
+    return _POLICY
 
 
 def _driver_drives(spec: ClusterSpec, vm: Vm, stored: Any) -> list[str]:

@@ -79,7 +79,7 @@ def test_a_vm_that_a_failover_would_change_is_refused(example, here, reason):
 def test_an_adopted_vm_keeps_its_hardware(example, old, new):
     assert old in XML
     lines = told(LIVE, example("lab"), xml=XML.replace(old, new)).splitlines()
-    assert [":disk[" in line for line in lines if "next VM start" in line] == [True, True]
+    assert {":disk[" in line for line in lines if "next VM start" in line} == {True}
 
 
 def test_a_single_mount_needs_the_file_on_one_node_and_an_empty_drive_needs_none(example):

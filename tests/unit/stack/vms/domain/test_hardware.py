@@ -25,6 +25,14 @@ BOTH = {"ha-host1": NEW, "ha-host2": OLD}
 IDE = {"vms[0].machine": None, "vms[0].disks[1].bus": "ide"}
 
 
+POLICY = {"error_policy", "rerror_policy"}
+
+
+def changed_values(old, new):
+    changes = domain.diff("db1", domain.parse(old), domain.parse(new))
+    return {change.address.rpartition("@")[2] for change in changes}
+
+
 def released(commit):
     return (CASES / f"domain_releases/{commit}.xml").read_text()
 
@@ -115,13 +123,12 @@ def test_another_chipset_gets_its_own_buses(stored):
 
 
 @pytest.mark.parametrize("commit", ["6571236", "71ad376a"])
-def test_a_vm_of_an_earlier_release_stays_as_it_is(stored, planned, commit):
+def test_a_vm_of_an_earlier_release_gets_only_the_error_policy(stored, planned, commit):
     text = released(commit)
     after = stored({"vm_defaults": {"os": "linux", "cpu": "Nehalem"}}, text)
-    assert domain.values(domain.parse(after)) == domain.values(domain.parse(text))
-    assert not live.live("db1", domain.parse(text), domain.parse(after)).outstanding
+    assert changed_values(text, after) == POLICY
+    assert not live.live("db1", domain.parse(text), domain.parse(after)).steps
     assert planned({}, after) == ""
-    assert commit == "6571236" or after == text  # that release recorded fewer values as its own
 
 
 def test_the_advice_for_an_older_vm_comes_with_a_change_and_can_be_followed(stored, planned):
@@ -222,7 +229,7 @@ def test_an_older_windows_gets_socket_and_generation_id_only_on_request(changed)
     del pillar["vms"][0]["cdrom"]  # which that release did not have
     observed = desired.Observed(xml=released("1e032b12-windows"))
     spec = load(pillar)
-    assert desired.desired_xml(spec, spec.vms[0], observed) is None
+    assert changed_values(observed.xml, desired.desired_xml(spec, spec.vms[0], observed)) == POLICY
     both = {"genid": FIRST_ID, "cpu": {"topology": {"sockets": 1, "cores": 4, "threads": 1}}}
     spec = load(changed(pillar, {"vms[0].vcpus": 4, "vms[0].domain": both}))
     text = desired.desired_xml(spec, spec.vms[0], observed)

@@ -49,7 +49,7 @@ def test_a_new_seed_is_on_virtio_unless_the_guest_may_lack_the_driver(spec_of, b
 
 
 def test_a_seed_on_sata_stays_there_until_it_has_left_the_pillar(spec_of):
-    assert written(spec_of(disks=[FIRST], **SEED), RELEASED) == RELEASED
+    assert drives(written(spec_of(disks=[FIRST], **SEED), RELEASED)) == drives(RELEASED)
     grown = written(spec_of(disks=[FIRST, SECOND], **SEED), RELEASED)
     assert drives(grown) == ["disk vda", "cdrom sdf readonly", "disk vdb"]
     without = written(spec_of(disks=[FIRST]), RELEASED)
