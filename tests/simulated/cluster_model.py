@@ -85,6 +85,7 @@ class Cluster:
     stopped: list[str] = field(default_factory=list)  # the VMs that were shut down
     hung: set[str] = field(default_factory=set)  # guests without a heartbeat
     test_files: dict[str, str] = field(default_factory=dict)  # of the validation, by host
+    storage_reports: dict[str, str] = field(default_factory=dict)  # of storage-watch, by host
     first_fencing: Fencing | None = None
 
     @classmethod

@@ -29,6 +29,9 @@ def output_of(cluster: Cluster, host: Host, argv: tuple[str, ...], stdin: str) -
             return cib_tools.monitor(cluster.cib)
         case ("crm_resource", "--wait", *_):
             cluster.settle()
+        case ("attrd_updater", "--name=kvmha-storage", "--query", "--all"):
+            reports = cluster.storage_reports.items()
+            said = "\n".join(f'name="kvmha-storage" host="{at}" value="{it}"' for at, it in reports)
         case ("attrd_updater", name, node, *_, verb):
             said = _attribute(cluster, name.partition("=")[2], node.partition("=")[2], verb)
         case ("cibadmin" | "crm_resource", verb, *_) if verb != "--query":

@@ -210,7 +210,8 @@ class SimulatedWorld:
             return _answer(node, function, kwargs)
         # Kills repeat most questions, so an answer is kept for the state in which it was given.
         state = self.cluster.hosts, self.cluster.files, self.cluster.test_files, node.pillar, fresh
-        key = self.cluster.cib, self.keys.own, repr((name, function, kwargs, state))
+        reports = self.cluster.storage_reports
+        key = self.cluster.cib, self.keys.own, repr((name, function, kwargs, state, reports))
         if key not in _ANSWERS:
             _ANSWERS[key] = _answer(node, function, kwargs)
         reply = _ANSWERS[key]

@@ -51,6 +51,20 @@ def test_a_host_gives_up_a_disk_that_only_the_others_reach(hosts, fault):
     assert (hosts.lost, hosts.unreachable("a")) == ([], [])
 
 
+def test_the_report_tells_reads_that_wait_from_those_that_fail(hosts):
+    def hanging():
+        reports = (hosts.folder / "attributes").glob("kvmha-storage@*")
+        return [file.name[-1] for file in reports if ",hangs:lun-db" in file.read_text()]
+
+    hosts.hang("a")
+    hosts.fail("b")
+    hosts.wait(15)
+    assert hanging() == ["a"]
+    hosts.heal("a")
+    hosts.wait(10)
+    assert not hanging()
+
+
 def test_a_host_with_a_filesystem_on_the_lost_disk_asks_for_fencing_for_good(hosts):
     hosts.params["holds"] = "lun-db=/nowhere;/"
     hosts.hang("b")

@@ -446,9 +446,9 @@ SOURCES["StorageWatch"] = r"""#!/bin/bash
 # A filesystem that shuts down without a disk error is `damaged`, which gets no host fenced.
 #
 # Each host reports through a private node attribute, `TIME,STATE:NAME,STATE:NAME,...`, with
-# `no-sbd` if it cannot read SBD's disks, and `leaving` if it may be fenced next. A host
-# that reads what another cannot renews TIME at each monitor. Only a renewed report counts: a
-# host in maintenance runs no monitors, and its last report proves nothing.
+# `hangs:NAME` if a read waits, `no-sbd` if it cannot read SBD's disks, and `leaving` if it may be
+# fenced next. A host that reads what another cannot renews TIME at each monitor. Only a renewed
+# report counts: a host in maintenance runs no monitors, and its last report proves nothing.
 #
 # Nothing here touches a cluster filesystem: one host that hangs can block that on all hosts.
 #
@@ -562,6 +562,7 @@ is_reached_by() { # storages, hosts: one of them reaches all
 publish() {
     local storage report=''
     for storage in "${!state[@]}"; do report+=",${state[$storage]}:$storage"; done
+    for storage in "${!state[@]}"; do report+=${hangs[$storage]:+,hangs:$storage}; done
     for storage in "${!damaged[@]}"; do report+=",damaged:$storage"; done
     if ! reaches_sbd; then report+=,no-sbd; fi
     if ((wants_turn || now < turn_ends)); then report+=,leaving; fi

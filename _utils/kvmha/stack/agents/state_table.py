@@ -42,7 +42,7 @@ ENTRIES = (
           "`kvmha.suspend_checks`", f"{_VM}, the status", "the same; it expires",
           "the checks count again once no host has it"),
     Entry("private", state.STORAGE_REPORT, "the host's report on its storage",
-          _STORAGE, f"{_STORAGE}, {_WATCHER}", "its stop", _AGAIN),
+          _STORAGE, f"{_STORAGE}, {_WATCHER}, commands", "its stop", _AGAIN),
     Entry("attribute", f"{state.STORAGE_LOST}STORAGE", "1 while the host has given that storage up",
           _STORAGE, "location rules", "the storage's return", _AGAIN),
     Entry("attribute", "terminate", "Pacemaker's own: the host asks to be fenced",

@@ -25,7 +25,7 @@ from kvmha.stack.pacemaker import pacemaker, transitions
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
 from kvmha.stack.resources import migration_time, retries
-from kvmha.stack.resources.transition import consequences, services, simulation, steering
+from kvmha.stack.resources.transition import consequences, hanging, services, simulation, steering
 from kvmha.stack.resources.transition.consequences import Consequence
 from kvmha.stack.resources.transition.proposal import no_worse_than
 from kvmha.stack.resources.transition.transition import plain, transition
@@ -115,7 +115,10 @@ def _rehearse(
     for change in (stop, partial(steering.let_start, resource=resource), steering.forget):
         change(root := cib.parse(text))
         result, text = simulation.rehearsed(runner, xml_text.text_of(root))
-        yield consequences.compare(crm_simulate.actions(result), ())
+        expected = consequences.compare(crm_simulate.actions(result), ())
+        places = crm_simulate.running(result.find("cluster_status"))
+        hanging.refuse_stops(runner, root, expected, places)
+        yield expected
 
 
 def _stop(root: Any, resource: str, target: str, seconds: float) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker.cib import about as cib_about
@@ -35,6 +35,8 @@ def with_impact(
         return Proposal(new, plan)
     try:
         proposal = preview.result()
+    except Refused:
+        raise
     except KvmhaError as error:
         return Proposal(new, plan.noted(f"cannot predict the cluster's actions: {error}"))
     expected = _caused(proposal.expected, plan.changes)

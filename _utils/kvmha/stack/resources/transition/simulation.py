@@ -14,7 +14,7 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
 from kvmha.stack.pacemaker.cib.marks import TARGETS
 from kvmha.stack.resources.domains import AGENTS
-from kvmha.stack.resources.transition import consequences, services, steering
+from kvmha.stack.resources.transition import consequences, hanging, services, steering
 from kvmha.stack.resources.transition.proposal import Proposal
 
 # Prints the same actions as --simulate, which carries them out in memory beside: that takes longer,
@@ -130,7 +130,8 @@ def preview(runner: Runner, base: str, new: str, *, only: tuple[str, ...] = ()) 
 
     One program, two where there are actions. Raises KvmhaError as ``simulate`` does; where only
     ``base`` cannot be simulated, every action counts as caused by the change. A change that may run
-    beside another job names the ``only`` resources whose targets it deletes.
+    beside another job names the ``only`` resources whose targets it deletes. Raises Refused for a
+    change that would stop something whose storage hangs.
     """
     result, old = simulate(runner, _unblocked(new)), cib.parse(base)
     before = crm_simulate.running(result.find("cluster_status"))
@@ -144,9 +145,11 @@ def preview(runner: Runner, base: str, new: str, *, only: tuple[str, ...] = ()) 
         anyway = crm_simulate.actions(simulate(runner, _unblocked(base))) if actions else ()
     except KvmhaError:
         anyway = ()
+    expected = consequences.compare(actions, anyway)
+    hanging.refuse_stops(runner, old, expected, before)
     return Proposal(
         new,
-        expected=consequences.compare(actions, anyway),
+        expected=expected,
         before=before,
         after=crm_simulate.expected(result),
         services=services.of_cib(old),

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from kvmha.core.errors import KvmhaError, TimedOut
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
@@ -232,7 +232,10 @@ class _Run:
         """Delete the targets, and the pins of reported failures unless they prevent a new try."""
         self._end_steering()
         if failed := {item.resource for item in self.failures}:
-            free = propose(self.runner, self.text, partial(history.unpin, resources=failed))
+            try:
+                free = propose(self.runner, self.text, partial(history.unpin, resources=failed))
+            except Refused:  # a new try, on storage that hangs
+                return
             if not free.actions and failed.isdisjoint(it.action.resource for it in free.expected):
                 live_cib.unpin(self.runner, self.last, failed)
 
