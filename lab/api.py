@@ -307,6 +307,14 @@ class Lab:
         """End :meth:`san_path_fail`."""
         self.ask("san_path", up=True)
 
+    def san_stall(self) -> None:
+        """Make the iSCSI target silent on all portals, until :meth:`san_resume`."""
+        self.ask("san_stall", is_stalled=True)
+
+    def san_resume(self) -> None:
+        """End :meth:`san_stall`. The nodes must log in again."""
+        self.ask("san_stall", is_stalled=False)
+
     def _switch_disk(self, node: str, disk: str, failed: bool) -> None:
         _check_disk(disk)
         self.ask("mark_disk", node=node, disk=disk, failed=failed)

@@ -111,6 +111,12 @@ class Daemon:
             raise LabError("this lab has no iSCSI target", "python -m lab up --iscsi")
         (san.path_up if up else san.path_down)()
 
+    def san_stall(self, is_stalled: bool) -> None:
+        """Freeze the iSCSI target, or let it go on."""
+        if self._san is None:
+            raise LabError("this lab has no iSCSI target", "python -m lab up --iscsi")
+        self._san.send_signal(signal.SIGSTOP if is_stalled else signal.SIGCONT)
+
     def mark_disk(self, node: str, disk: str, failed: bool) -> None:
         """Remember that a disk has failed, for the node's next boot."""
         failing = self._node(node).failed_disks

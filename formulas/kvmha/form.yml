@@ -271,8 +271,8 @@ kvmha:
             $type: text
             $default: ''
             $match: (\d+(\.\d+)? *(ms|s|min|h))?
-            $help: 'Time after which requests to a lost connection fail. Default: 5s with several portals,
-              2min with one. At least 0s. For example 5s.'
+            $help: 'Time after which requests to a lost connection fail. Default: 5s with several portals
+              or only SBD disks, otherwise no limit. At least 0s. For example 5s.'
           noop_interval:
             $name: Noop interval
             $type: text
@@ -334,7 +334,8 @@ kvmha:
               $type: text
               $name: Value
               $default: ''
-            $help: 'Additional multipath.conf settings for this disk. For example {no_path_retry: queue}.'
+            $help: 'Additional multipath.conf settings for this disk. ''no_path_retry'' is ''queue'' for
+              data disks, and ''fail'' for SBD disks. For example {path_selector: "round-robin 0"}.'
     volume_groups:
       $name: Volume groups
       $type: edit-group

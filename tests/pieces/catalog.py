@@ -155,10 +155,12 @@ FURTHER = (
              Site(pillars.on_both_filesystems(3), kernel="compiled")),
     ]),
 
-    Piece("iscsi", "a deployment on iSCSI; paths fail; the states for iSCSI and multipath",
+    Piece("iscsi", "a deployment on iSCSI; paths fail; the array stalls; the SAN's states",
           live(stores=["behind_iscsi"]), _ISCSI, then=[
         Part(live(storage_loss_iscsi=REST), replace(_ISCSI, pillar=pillars.on_iscsi(), nodes=2)),
         Part(live(san=REST), replace(_ISCSI, nodes=1, deployed=False)),
+        Part(live(array_stall=["two_portals"]), Site(pillars.on_iscsi(), nodes=2, iscsi=True)),
+        Part(live(array_stall=REST), Site(pillars.on_one_portal(), nodes=2, iscsi=True)),
     ]),
     Piece("o2cb", "OCFS2's own stack without and under Pacemaker; XFS; the only SBD disk is lost",
           live(filesystems=["classic"]), replace(_NEW, kernel="compiled"), then=[

@@ -220,6 +220,16 @@ def on_iscsi() -> Pillar:
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD}}
 
 
+def on_one_portal() -> Pillar:
+    """Return ``on_iscsi`` with one portal, and without multipath."""
+    pillar = on_iscsi()
+    storage = pillar["kvmha"]["storage"]
+    (disk,) = storage.pop("multipath")["aliases"]
+    storage["iscsi"]["targets"][0]["portals"] = [san.PORTALS[0]]
+    storage["filesystems"][0]["device"] = f"/dev/disk/by-id/scsi-{disk['wwid']}"
+    return pillar
+
+
 def unattended() -> Pillar:
     """Return a webhook, disk leases, and two guests that migrate.
 

@@ -147,6 +147,8 @@ def test_a_guest_resumes_with_every_write_and_is_restarted_after_a_panic(host):
 def test_only_the_pause_of_an_io_error_is_ended(host):
     host.boot()
     with host.full():
+        causes = paused.io_causes(Runner(), host.here.uri, [VM])
+        assert causes == {VM: "its disk vda has no space left"}
         stalls.hold(VM)
         host.virsh("suspend")
     assert host.stays(IO_ERROR), "a job holds it"

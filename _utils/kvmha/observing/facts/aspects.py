@@ -84,13 +84,15 @@ class Crm:
 class Hypervisor:
     """The state of each of libvirt's ``domains``; ``cpu_times`` of those without a heartbeat.
 
-    On request, ``usage`` takes the place of ``cpu_times``.
+    On request, ``usage`` takes the place of ``cpu_times``. ``io_causes`` name the disks that have
+    paused the domains in ``io_paused``, where QEMU has told.
     """
 
     domains: Mapping[str, str] = field(default_factory=dict)
     io_paused: tuple[str, ...] = ()
     cpu_times: Mapping[str, int] = field(default_factory=dict)
     usage: Mapping[str, VmUsage] = field(default_factory=dict)
+    io_causes: Mapping[str, str] = field(default_factory=dict)
 
 
 @immutable

@@ -82,7 +82,8 @@ def _paused(status: Status, place: Place) -> Problem:
     text = f"{place.name} is paused on {place.nodes[0]}"
     hint = f"run virsh resume {place.name} there"
     if place.name in host.require(Hypervisor).io_paused:
-        text += ": its storage is full or gives errors"
+        causes = host.require(Hypervisor).io_causes
+        text += f": {causes.get(place.name, 'its storage is full or gives errors')}"
         hint = "free some space or repair the storage; it then resumes by itself"
     if host.require(Hypervisor).domains[place.name] == "pmsuspended":
         text = f"{place.name} is asleep on {place.nodes[0]}"

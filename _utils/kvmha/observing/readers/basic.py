@@ -26,7 +26,7 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.live_cib import query
 from kvmha.stack.resources.system_retries import status_and_limits
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.paused import by_io_error
+from kvmha.stack.vms.paused import by_io_error, io_causes
 from kvmha.stack.vms.usage.usage import cpu_time, measure
 
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
@@ -79,11 +79,13 @@ def hypervisor(look: Look) -> Hypervisor:
     """Ask libvirt for all domains at once."""
     domains = Libvirt(look.runner, look.here.uri).domains(traffic=look.usage).values()
     unheard = {vm.name for vm in look.spec.vms if vm.heartbeat != "serial" and not look.usage}
+    io_paused = by_io_error() if any(it.state == "paused" for it in domains) else ()
     return Hypervisor(
         {it.name: it.state for it in domains},
-        by_io_error() if any(it.state == "paused" for it in domains) else (),
+        io_paused,
         {it.name: cpu_time(it.name) for it in domains if it.active and it.name in unheard},
         measure(domains) if look.usage else {},
+        io_causes(look.runner, look.here.uri, io_paused),
     )
 
 

@@ -1,11 +1,11 @@
-"""Does a mounted filesystem answer? A small write and read there tell, with a deadline.
+"""Does a mounted filesystem answer? A read and a lock there tell, with a deadline.
 
 Where a disk is gone or the lock manager waits, whoever touches a file waits in the kernel, and no
 signal ends that. So a program of its own does it, and is left behind if need be: one for each
 filesystem, since it keeps a lock until it ends. What reads files there asks here first.
 
-All nodes write the same block: for that a node needs the lock that another one had, so the lock
-manager has to answer as well. It is read past the page cache.
+The read bypasses the page cache. All nodes lock the same file, so the lock manager has to answer as
+well. Only the first test writes: while an array refuses writes, one makes OCFS2 reset the host.
 """
 
 from __future__ import annotations
@@ -32,9 +32,13 @@ _MOMENT = 0.5  # seconds in which whoever took the lock has set its time, or giv
 _answered: dict[str, float] = {}  # mount point -> when it last did
 # The shell itself touches nothing there, so that it can be ended.
 _TEST = """\
-mkdir -p "$1" &&
-dd if=/dev/zero of="$1/answers" bs=4096 count=1 conv=notrunc oflag=sync,nofollow status=none &&
-dd if="$1/answers" of=/dev/null bs=4096 count=1 iflag=direct,nofollow status=none
+if ! env test -s "$1/answers"; then
+    mkdir -p "$1" &&
+    dd if=/dev/zero of="$1/answers" bs=4096 count=1 conv=notrunc oflag=sync,nofollow status=none ||
+    exit
+fi
+dd if="$1/answers" of=/dev/null bs=4096 count=1 iflag=direct,nofollow status=none &&
+flock "$1/answers" true
 """
 
 
@@ -46,7 +50,7 @@ def before_reading(spec: ClusterSpec, filesystem: Filesystem) -> None:
 def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> None:
     """Raise KvmhaError unless ``filesystem`` answers within ``seconds``, or nothing is mounted.
 
-    What is mounted has to be of its type. ``light`` writes nothing: it tells where an
+    What is mounted has to be of its type. ``light`` makes no test: it tells where an
     earlier test still waits.
     """
     mounted = host.type_at(filesystem.mount)
@@ -68,7 +72,7 @@ def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> N
 
 
 def _test(filesystem: Filesystem, seconds: float, lock: int) -> None:
-    """Write and read; the program keeps ``lock``, whose time is when the last one began."""
+    """Read and lock; the program keeps ``lock``, whose time is when the last one began."""
     os.utime(lock)
     command = ["sh", "-c", _TEST, "sh", f"{filesystem.mount}/{FOLDER}"]
     try:

@@ -1,16 +1,24 @@
-"""The VMs that stand still on this host, read from libvirt's local files."""
+"""The VMs that stand still on this host, and why."""
 
 from __future__ import annotations
 
 import re
 import time
+from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 from kvmha.core import files
+from kvmha.core.in_parallel import at_once
+from kvmha.core.runner import Runner
+from kvmha.stack.vms.libvirt.virsh import Virsh
 
 _STATES = "/run/libvirt/qemu"
 _IO_ERROR = b"<domstatus state='paused' reason='ioerror'"
 _STATUS = re.compile(r"<domstatus state='([^']*)' reason='([^']*)' pid='(\d+)'")
+_CAUSES = {"no space": "has no space left", "unspecified error": "gives I/O errors"}
+_DISK_ERROR = re.compile(rf"^(\w+): ({'|'.join(_CAUSES)})$", re.MULTILINE)
+_ASK_SECONDS = 2.0
 _ENDING_BY_ITSELF = ("ioerror", "migration", "starting up", "shutdown")
 
 
@@ -18,6 +26,19 @@ def by_io_error(root: Path = Path("/")) -> tuple[str, ...]:
     """Return their names. It needs no answer from libvirt."""
     paths = files.below(root, _STATES).glob("*.xml")
     return tuple(sorted(path.stem for path in paths if _IO_ERROR in _head(path)))
+
+
+def io_causes(runner: Runner, uri: str, vms: Sequence[str]) -> dict[str, str]:
+    """Return the failing disks of each of ``vms`` whose QEMU responds in time."""
+    if not vms:
+        return {}
+    virsh = partial(Virsh(runner, uri).run, "domblkerror", timeout=_ASK_SECONDS)
+    outputs, _ = at_once({vm: partial(virsh, vm) for vm in vms}, _ASK_SECONDS + 1)
+    causes = {
+        vm: ", ".join(f"its disk {disk} {_CAUSES[why]}" for disk, why in _DISK_ERROR.findall(text))
+        for vm, text in outputs.items()
+    }
+    return {vm: cause for vm, cause in causes.items() if cause}
 
 
 def by_other_causes(root: Path) -> dict[str, str]:

@@ -1,3 +1,3 @@
 storage.multipath.blacklist: null
 storage.multipath.aliases: null
-storage.multipath.defaults.find_multipaths: "yes"
+storage.multipath.defaults: {find_multipaths: "yes", user_friendly_names: "no"}

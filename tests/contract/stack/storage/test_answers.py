@@ -1,9 +1,11 @@
-"""Does a filesystem answer? One that is frozen holds every process that writes there."""
+"""Does a filesystem answer? A lock that is held stands for a lock manager that waits."""
 
 from __future__ import annotations
 
+import fcntl
 import os
 import subprocess
+import threading
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -23,7 +25,7 @@ from tests.support.real import disks
 @pytest.fixture(name="store")
 def mounted_store(tmp_path, monkeypatch):
     """Return a mounted filesystem with a disk of its own."""
-    disks.needs("mkfs.ext4", "fsfreeze")
+    disks.needs("mkfs.ext4")
     monkeypatch.setattr(answers, "_FRESH", 0.0)
     monkeypatch.setattr(answers, "_LOCKS", tmp_path / "locks")
     with disks.loop(disks.sparse(tmp_path / "disk")) as device:
@@ -43,6 +45,13 @@ def waiting(store):
         check=False,
     )
     return listed.stdout.split()
+
+
+def locked(store):
+    """Return the open file of the test, which holds every other test until it is closed."""
+    held = Path(store.mount, answers.FOLDER, "answers").open("rb")  # noqa: SIM115
+    fcntl.flock(held, fcntl.LOCK_EX)
+    return held
 
 
 def silence(store, **how):
@@ -67,16 +76,13 @@ def test_frozen_filesystem_is_told_in_time_and_holds_one_process(store, monkeypa
 
     answers.require(store, 120)
     monkeypatch.setattr(answers, "Runner", Recording)
-    disks.run("fsfreeze", "-f", store.mount)
-    try:
+    with locked(store):
         first = silence(store)
         assert first.startswith("no response since ")
         assert max(limits) <= 0.5, "a program gets 60 s by default"
         assert silence(store) == first
         assert silence(store, light=True) == first
         assert len(waiting(store)) == 1
-    finally:
-        disks.run("fsfreeze", "-u", store.mount)
     eventually(lambda: " ".join(waiting(store)), timeout=120, interval=0.1)
     answers.require(store, 120)
 
@@ -85,10 +91,9 @@ def test_readers_wait_as_long_as_the_pillar_says(store, example):
     """Chaos, seed 192: with deadlines.check raised, they still gave up after 3.5 seconds."""
     spec = load(example("lab") | {"deadlines": {"check": "180s"}})
     answers.require(store, 120)
-    disks.run("fsfreeze", "-f", store.mount)
-    with subprocess.Popen(["sh", "-c", 'sleep 5; fsfreeze -u "$0"', store.mount]):
-        reader = partial(answers.before_reading, spec, store)
-        assert at_once({"heartbeats": reader, "proofs": reader}, 180)[1] == {}
+    threading.Timer(5, locked(store).close).start()
+    reader = partial(answers.before_reading, spec, store)
+    assert at_once({"heartbeats": reader, "proofs": reader}, 180)[1] == {}
 
 
 def test_many_looks_at_once_do_not_disturb_each_other(store):
@@ -103,6 +108,12 @@ def test_filesystem_that_takes_no_write_is_told_in_its_words(store):
     disks.run("mount", "-o", "remount,ro", store.mount)
     with pytest.raises(KvmhaError, match="Read-only file system"):
         answers.require(store, 120)
+
+
+def test_only_the_first_test_writes(store):
+    answers.require(store, 120)
+    disks.run("mount", "-o", "remount,ro", store.mount)
+    answers.require(store, 120)
 
 
 def test_nothing_is_written_where_nothing_is_mounted(tmp_path):
