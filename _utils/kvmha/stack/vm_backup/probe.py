@@ -45,6 +45,8 @@ def probe(here: NodeContext, root: Path) -> str:
 def _write(here: NodeContext) -> None:
     """Make a folder, not a file: no signal ends the wait for a file's data."""
     own = mounted_folder(here.cluster, "vm").parent
+    if filesystem_with_backups(here.cluster):  # a write that fails there can reset the host
+        return
     path = (own if own.is_dir() else own.parent) / f".probe-{here.node}"
     try:
         files.make_folder(path)

@@ -253,10 +253,16 @@ def test_overdue_counts_from_the_first_schedule_and_failures_end_with_it(here):
     ],
 )
 def test_the_probe_of_a_standin_nas(here, monkeypatch, tmp_path, fault, words):
+    monkeypatch.setattr(probe, "filesystem_with_backups", lambda _: None)
     monkeypatch.setattr(probe, "_SECONDS", 0.1 if callable(fault) else 60)
     monkeypatch.setattr(probe.files, "make_folder", Mock(side_effect=fault))
     error = probe.probe(here, tmp_path)
     assert words in error and bool(error) == bool(words)
+
+
+def test_the_probe_writes_nothing_on_the_clusters_own_filesystem(here, monkeypatch, tmp_path):
+    monkeypatch.setattr(probe.files, "make_folder", Mock(side_effect=OSError(errno.EIO, "")))
+    assert probe.probe(here, tmp_path) == ""
 
 
 def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, tmp_path):

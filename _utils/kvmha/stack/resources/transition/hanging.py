@@ -19,7 +19,7 @@ _ENDS = ("stop", "restart", "move", "migrate")
 _HANGS = re.compile(r",hangs:([^,]+)")
 _NEEDS = "string(configuration//primitive[@id=$id]/*/nvpair[@name='storage']/@value)"
 _HINT = (
-    "repeat the command when the storage responds; if it is gone for good, see "
+    "repeat the command when the storage responds; if it never will, see "
     "docs/explanation/storage-failures.md#stops-during-a-stall"
 )
 
