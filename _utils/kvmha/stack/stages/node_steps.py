@@ -125,7 +125,12 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         yield san("iSCSI sessions are established", "iscsi.logged_in", "iscsi.plan")
         yield Step("SAN disks are present", "kvmha.disks_present")
         if spec.storage.iscsi.targets:  # some names reveal their WWID only after the login
-            yield Step("Multipath is configured for new disks", "multipath.managed")
+            yield Step(
+                "Multipath is configured for new disks",
+                "multipath.managed",
+                "multipath.plan",
+                is_partial=True,
+            )
     elif devices.paths(spec):
         yield Step(
             "The host's multipath maps are configured", "multipath.managed", "multipath.plan"

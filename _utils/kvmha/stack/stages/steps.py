@@ -17,7 +17,7 @@ class Step:
     that the state permits by itself. It runs only after the steps in ``needs`` have succeeded.
 
     ``is_once``: only the leader runs it. ``disks`` must be there before it can be planned.
-    ``reads_storage``: planning it may block on a shared filesystem. ``is_partial``: the last step
+    ``reads_storage``: planning it may block on a shared filesystem. ``is_partial``: another step
     with this function plans its changes, too. ``drift`` is its name in the status, which compares
     one that ``is_slow`` only on request.
 
