@@ -25,6 +25,7 @@ from typing import Any
 
 # Programs that only look, as regular expressions of their whole command line.
 LOOKS = (
+    r"attrd_updater --name=kvmha-storage --query --all",
     r"certutil -L .*",
     r"vgcfgbackup --readonly --file \S+ \S+",
     r"cibadmin --query.*",
@@ -51,7 +52,7 @@ LOOKS = (
     r"systemctl (--quiet )?(is-|show|cat|list).*",
     r"(modinfo|lsmod|lsblk|blkid|udevadm info|wipefs (--json )?--no-act|sysctl -n) ?.*",
     r"\S+ --version",  # Salt's own modules ask before they load
-    r"virsh .*(list|dumpxml|domstats|version|capabilities|domcapabilities|cpu-baseline).*",
+    r"virsh .*(list|dumpxml|domstats|domblkerror|version|capabilities|domcapabilities|cpu-baseline).*",
     r"virsh .* (--help|hostname)",
     r"(ssh-keygen -l|uname|hostname|getenforce|rpm -q|systemd-detect-virt).*",
 )

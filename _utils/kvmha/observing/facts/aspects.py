@@ -152,12 +152,12 @@ class Storage:
     lockspaces: tuple[str, ...] = ()
     locks_over: str = ""  # DLM's protocol: tcp or sctp
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)  # by storage-watch
-    failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test write hangs
+    failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test read hangs
 
 
 @immutable
 class Filesystems:
-    """The result of a test write, by mount point: the ``used`` share, or why it is ``failing``."""
+    """The result of a test read, by mount point: the ``used`` share, or why it is ``failing``."""
 
     used: Mapping[str, float] = field(default_factory=dict)
     failing: Mapping[str, str] = field(default_factory=dict)

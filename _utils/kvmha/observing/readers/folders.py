@@ -15,7 +15,7 @@ from kvmha.stack.vms.processes import guests
 
 
 def filesystems(look: Look) -> Filesystems:
-    """Write a test block on each mounted filesystem."""
+    """Read a test block on each mounted filesystem."""
     test = partial(storage_health.used, seconds=look.seconds)
     used, failing = look.parts(
         {it.mount: partial(test, it) for it in look.spec.storage.filesystems}

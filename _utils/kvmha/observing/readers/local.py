@@ -37,7 +37,7 @@ def watchdog(look: Look) -> Watchdog:
 
 
 def storage(look: Look) -> Storage:
-    """Read DLM's state, the report of storage-watch, and the locks of earlier test writes."""
+    """Read DLM's state, the report of storage-watch, and the locks of earlier test reads."""
     check = partial(answers.require, seconds=look.seconds, light=True)
     return Storage(
         lockspaces.lockspaces(),

@@ -39,7 +39,7 @@ def observe(
     ``seconds`` defaults to ``deadlines.check``. With ``vms``, no files of other VMs are read.
     ``settle`` is how long to wait first for a start, stop or migration. With ``planned``, pending
     changes are those after a deployment. ``all_drift`` includes the slow comparisons.
-    ``usage`` measures the VMs. Writes only those readings, and the test block of each filesystem.
+    ``usage`` measures the VMs. Writes only those readings, and a test block that is missing.
     """
     node, differs = _as_node(here) if isinstance(here, Minion) else (here, "")
     spec = node.cluster

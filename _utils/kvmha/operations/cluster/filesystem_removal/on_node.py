@@ -111,7 +111,7 @@ def kernel_users(mount: str) -> Iterator[str]:
 
 
 def _programs(mount: str) -> Iterator[str]:
-    """Yield the processes with a file in ``mount``, except for kvmha's own test writes."""
+    """Yield the processes with a file in ``mount``, except for kvmha's own test reads."""
     for process in processes():
         links = [process / "cwd", process / "root", *handles(process)]
         with suppress(OSError):  # it has ended
