@@ -52,8 +52,8 @@ LOOKS = (
     r"systemctl (--quiet )?(is-|show|cat|list).*",
     r"(modinfo|lsmod|lsblk|blkid|udevadm info|wipefs (--json )?--no-act|sysctl -n) ?.*",
     r"\S+ --version",  # Salt's own modules ask before they load
-    r"virsh .*(list|dumpxml|domstats|domblkerror|version|capabilities|domcapabilities|cpu-baseline).*",
-    r"virsh .* (--help|hostname)",
+    r"virsh .*(list|dumpxml|domstats|version|capabilities|domcapabilities|cpu-baseline).*",
+    r"virsh .* (--help|hostname|domblkerror \S+)",
     r"(ssh-keygen -l|uname|hostname|getenforce|rpm -q|systemd-detect-virt).*",
 )
 _CHANGES_A_FILE = (
