@@ -200,15 +200,14 @@ def under_selinux() -> Pillar:
 
 
 def _san(alias: str) -> Pillar:
-    """Return the lab's iSCSI target, whose first disk is ``alias`` and queues without a path."""
+    """Return the lab's iSCSI target, whose first disk is ``alias``."""
     target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}
     disk = {"name": alias, "wwid": "360000000000000000e00000000010001"}
     return {
         "iscsi": {"initiator_prefix": "iqn.2026-11.com.example", "targets": [target]},
         "multipath": {
-            "defaults": {"find_multipaths": "yes"},
             "blacklist": {"devnodes": ["^ubd[a-z]"]},
-            "aliases": [disk | {"options": {"no_path_retry": "queue"}}],
+            "aliases": [disk],
         },
     }
 
@@ -219,6 +218,16 @@ def on_iscsi() -> Pillar:
     storage = _san("vmstore") | {"filesystems": [store]}
     pillar = cluster(2, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=[_linux("web1", 1)])
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD}}
+
+
+def on_one_portal() -> Pillar:
+    """Return ``on_iscsi`` with one portal, and without multipath."""
+    pillar = on_iscsi()
+    storage = pillar["kvmha"]["storage"]
+    (disk,) = storage.pop("multipath")["aliases"]
+    storage["iscsi"]["targets"][0]["portals"] = [san.PORTALS[0]]
+    storage["filesystems"][0]["device"] = f"/dev/disk/by-id/scsi-{disk['wwid']}"
+    return pillar
 
 
 def unattended() -> Pillar:

@@ -84,13 +84,15 @@ class Crm:
 class Hypervisor:
     """The state of each of libvirt's ``domains``; ``cpu_times`` of those without a heartbeat.
 
-    On request, ``usage`` takes the place of ``cpu_times``.
+    On request, ``usage`` takes the place of ``cpu_times``. ``io_causes`` name the disks that have
+    paused the domains in ``io_paused``, where QEMU has told.
     """
 
     domains: Mapping[str, str] = field(default_factory=dict)
     io_paused: tuple[str, ...] = ()
     cpu_times: Mapping[str, int] = field(default_factory=dict)
     usage: Mapping[str, VmUsage] = field(default_factory=dict)
+    io_causes: Mapping[str, str] = field(default_factory=dict)
 
 
 @immutable
@@ -150,12 +152,12 @@ class Storage:
     lockspaces: tuple[str, ...] = ()
     locks_over: str = ""  # DLM's protocol: tcp or sctp
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)  # by storage-watch
-    failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test write hangs
+    failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test read hangs
 
 
 @immutable
 class Filesystems:
-    """The result of a test write, by mount point: the ``used`` share, or why it is ``failing``."""
+    """The result of a test read, by mount point: the ``used`` share, or why it is ``failing``."""
 
     used: Mapping[str, float] = field(default_factory=dict)
     failing: Mapping[str, str] = field(default_factory=dict)
