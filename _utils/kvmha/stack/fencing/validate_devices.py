@@ -46,7 +46,7 @@ def every_node_can_be_fenced(spec: ClusterSpec) -> Iterator[Problem]:
     reached = {name for device in spec.fencing.devices for name in device.targets}
     for node in spec.nodes:
         if node.name not in reached:
-            hint = "add the node to nodes or ports of a device that can fence it"
+            hint = "add a device for its board, or add its port to a device that can fence it"
             yield Problem(_DEVICES, f"no device can fence {node.name}", hint, "NODE_UNFENCED")
 
 

@@ -87,7 +87,7 @@ def test_preflight_wants_the_watchdog_for_sbd_alone(spec, facts, key, value, tex
 
 def test_no_watchdog_is_asked_for_without_sbd(example, changed, facts):
     names = ["ha-host1", "ha-host2", "ha-host3"]
-    strip = {"name": "pdu", "agent": "fence_apc", "ports": dict.fromkeys(names, 1)}
+    strip = {"name": "pdu", "agent": "fence_apc", "ports": {name: name[-1] for name in names}}
     spec = load(changed(example("lab"), {"fencing": {"devices": [strip]}}))
     for answer in facts.values():
         del answer["watchdog"], answer["watchdog_module"]

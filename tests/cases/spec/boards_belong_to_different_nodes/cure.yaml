@@ -1,0 +1,1 @@
+fencing.devices[2].nodes: [ha-host3]

@@ -1,0 +1,1 @@
+fencing.devices[2].params: {ip: 10.0.0.3}

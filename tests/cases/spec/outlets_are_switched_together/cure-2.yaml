@@ -1,0 +1,1 @@
+fencing.devices[1].ports: {ha-host2: 1}

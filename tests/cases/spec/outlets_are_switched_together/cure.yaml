@@ -1,0 +1,3 @@
+fencing.levels:
+- {nodes: [ha-host1], level: 1, devices: [left, right]}
+- {level: 2, devices: [sbd]}

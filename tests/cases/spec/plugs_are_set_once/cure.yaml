@@ -1,0 +1,1 @@
+fencing.devices[0].params: {ip: 10.0.0.9}
