@@ -8,6 +8,7 @@ from kvmha.core.errors import Problem
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import repeated
 from kvmha.model.rules import rule
+from kvmha.model.servers import member_at
 from kvmha.stack.corosync.keys import repeats, unwritable
 from kvmha.stack.corosync.quorum import votes_of
 
@@ -88,6 +89,22 @@ def qdevice_keys_agree(spec: ClusterSpec) -> Iterator[Problem]:
         yield Problem(
             "qdevice.minion", message, "use a host outside the cluster", "QDEVICE_ON_NODE"
         )
+
+
+@rule(f"{_NET}.host", "qdevice.minion", "nodes[].name", "vms[].name", "vms[].state")
+def qnetd_is_outside_the_cluster(spec: ClusterSpec) -> Iterator[Problem]:
+    """Refuse a qnetd server on a node or in a VM of the cluster: one host would hold two votes."""
+    host, minion = spec.corosync.quorum.device.net.host, spec.qdevice.minion
+    cause = "the failure of one host would lose two votes"
+    if host and (member := member_at(spec, host)):
+        hint = "use a host outside the cluster; if it only has a similar name, use its IP address"
+        yield Problem(f"{_NET}.host", f"{host} is {member}: {cause}", hint, "QDEVICE_ON_NODE")
+    if any(vm.present and vm.name == minion for vm in spec.vms):
+        message, hint = (
+            f"{minion} is a VM of the cluster: {cause}",
+            "use a host outside the cluster",
+        )
+        yield Problem("qdevice.minion", message, hint, "QDEVICE_ON_NODE")
 
 
 @rule(f"{_DEVICE}.model", f"{_NET}.host")

@@ -23,7 +23,7 @@ from kvmha.stack.resources.parts import clone, op, values
 
 WATCH = "storage-watch"
 FAMILY = "location-storage-"
-_SAN_NAMES = ("/dev/disk/by-id/", "/dev/mapper/")
+SAN_NAMES = ("/dev/disk/by-id/", "/dev/mapper/")
 
 
 @immutable
@@ -104,7 +104,7 @@ def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list
     for source in disk_sources.domain_devices(spec, vm):
         if volume := model_volumes.lookup(spec, source.key.removeprefix("/dev/")):
             volumes.append(volume)
-        elif source.path.startswith(_SAN_NAMES) and not vm.avoid:
+        elif source.path.startswith(SAN_NAMES) and not vm.avoid:
             luns.append(source.path)
     return [volume.group for volume in volumes if volume], luns
 

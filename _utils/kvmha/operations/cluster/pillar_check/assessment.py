@@ -13,8 +13,9 @@ from kvmha.core.immutable import immutable
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST, SBD
+from kvmha.model.servers import HOST
 from kvmha.model.vms import Vm
-from kvmha.operations.cluster.pillar_check import host_loss
+from kvmha.operations.cluster.pillar_check import dependencies, host_loss
 from kvmha.operations.deployment import failover_time
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.warnings import single_link
@@ -117,18 +118,24 @@ def _hosts(spec: ClusterSpec) -> _Findings:
     if rules.policy == "ignore" or failover_time.expected(spec) is None:
         yield _Finding(_UNKNOWN, "whether VMs survive their host: cib decides on fencing or quorum")
     elif count:
-        yield _one_host(spec, count)
+        if not any(_inner_servers(spec)):
+            yield _one_host(spec, count)
         if count + 1 < len(spec.nodes):
             text = f"the loss of {count + 1} hosts at once: the rest can lose quorum"
             yield _Finding(_FAILS, text)
     else:
         vital = [name for name in rules.votes if not host_loss.keeps_quorum(rules, [name])]
         yield _Finding(_SINGLE, "{}: without it, the other hosts have no quorum", vital)
+    yield from _inner_servers(spec)
     yield from _stranded(spec)
+    yield from _unshared(spec)
     if spec.vms and not all(node.capacity for node in spec.nodes):
         yield _Finding(_UNKNOWN, "whether the other hosts have the memory for a failover")
     cramped = host_loss.without_room(spec, _running(spec))
-    if "services" not in spec.as_found and not _are_all(spec, cramped):
+    servers = (server for _, servers in dependencies.inner_storage(spec) for server in servers)
+    if any(server.kind != HOST for server in servers):
+        yield _Finding(_FAILS, "a blackout: the storage is served by a VM that the cluster starts")
+    elif "services" not in spec.as_found and not _are_all(spec, cramped):
         hosts = "all hosts" if rules.wait_for_all else "enough hosts for quorum"
         but = ", except {}" if cramped else ""
         yield _Finding(_SURVIVES, f"a blackout: the VMs start when {hosts} are back{but}", cramped)
@@ -136,9 +143,10 @@ def _hosts(spec: ClusterSpec) -> _Findings:
 
 def _one_host(spec: ClusterSpec, tolerated: int) -> _Finding:
     """Return the verdict on the loss of one host, where quorum survives it."""
-    exceptions = _stranded_vms(spec)
+    exceptions = _exceptions(spec)
     if _are_all(spec, exceptions):
-        return _Finding(_FAILS, "the loss of a host: no VM is sure to restart elsewhere")
+        section = _FAILS if _are_all(spec, _stranded_vms(spec)) else _UNKNOWN
+        return _Finding(section, "the loss of a host: no VM is sure to restart elsewhere")
     event = "the loss of any one host"
     if _fenced_by_board_only(spec):
         event = "a crash of any one host that keeps its power"
@@ -147,11 +155,37 @@ def _one_host(spec: ClusterSpec, tolerated: int) -> _Finding:
     return _Finding(_SURVIVES, f"{event}: its VMs restart elsewhere{but}{more}", exceptions)
 
 
+def _inner_servers(spec: ClusterSpec) -> _Findings:
+    """Yield the servers within the cluster that all failovers depend on."""
+    for storage, servers in dependencies.inner_storage(spec):
+        names = sorted(map(str, servers))
+        if len(servers) == 1:
+            yield _Finding(_SINGLE, f"{{}}: it serves the storage {storage}", names)
+        else:
+            yield _Finding(_UNKNOWN, f"whether {storage} survives a host: {{}} serve it", names)
+    if hosts := dependencies.fenced_from_within(spec):
+        text = "the loss of {}: the fence device runs in the cluster, and can fail with the host"
+        yield _Finding(_FAILS, text, hosts)
+
+
+def _unshared(spec: ClusterSpec) -> _Findings:
+    """Yield the VMs that need something which the other hosts may lack."""
+    vms = [vm for vm in _running(spec) if not spec.only_host(vm)]
+    if outside := dependencies.outside_storage(spec, vms):
+        paths = _listed([path for paths in outside.values() for path in paths], is_short=True)
+        text = f"whether {{}} can restart elsewhere: the pillar's storage does not hold {paths}"
+        yield _Finding(_UNKNOWN, text, list(outside))
+    if names := dependencies.with_host_devices(vms):
+        yield _Finding(_UNKNOWN, "whether other hosts have the devices passed through to {}", names)
+
+
 def _stranded(spec: ClusterSpec) -> _Findings:
     """Yield the reasons why VMs may not restart on another host."""
     vms = _running(spec)
     if confined := host_loss.confined(spec, vms):
         yield _Finding(_SINGLE, "the host of {}: no other host is allowed", confined)
+    if names := [it for it in host_loss.waiting(spec, vms) if it not in confined]:
+        yield _Finding(_SINGLE, "the only host of a tier that must be up before {}", names)
     if names := list(host_loss.crowded(spec, vms)):
         text = "the loss of the host of {}: strictly apart, without a spare host"
         yield _Finding(_FAILS, text, names)
@@ -165,6 +199,11 @@ def _stranded(spec: ClusterSpec) -> _Findings:
 
 def _stranded_vms(spec: ClusterSpec) -> list[str]:
     return [name for finding in _stranded(spec) for name in finding.names]
+
+
+def _exceptions(spec: ClusterSpec) -> list[str]:
+    """Return the VMs that are not sure to restart on another host."""
+    return [*_stranded_vms(spec), *(name for it in _unshared(spec) for name in it.names)]
 
 
 def _are_all(spec: ClusterSpec, names: Sequence[str]) -> bool:
@@ -209,7 +248,7 @@ def _links(spec: ClusterSpec) -> _Findings:
 
 
 def _evacuation(spec: ClusterSpec) -> _Findings:
-    can_move = not _are_all(spec, _stranded_vms(spec))
+    can_move = not _are_all(spec, _exceptions(spec))
     if storage_watch.watched(spec):
         if not timeouts.derive(spec).storage_loss:
             yield _Finding(_FAILS, "one host's loss of its storage: storage.failover is disabled")

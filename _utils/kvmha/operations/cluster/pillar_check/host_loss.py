@@ -59,6 +59,19 @@ def confined(spec: ClusterSpec, vms: Sequence[Vm]) -> list[str]:
     return [name for name, possible in hosts.items() if len(possible) < 2]
 
 
+def waiting(spec: ClusterSpec, vms: Sequence[Vm]) -> list[str]:
+    """Return the VMs that start after a tier which has only one host, directly or in turn."""
+    hosts = {
+        tier.name: {host for vm in vms if vm.tier == tier.name for host in _hosts(spec, vm)}
+        for tier in spec.tiers
+    }
+    confined_tiers = {name for name in hosts if len(hosts[name]) == 1}
+    later: set[str] = set()
+    for _ in spec.tiers:
+        later |= {tier.name for tier in spec.tiers if tier.after in confined_tiers | later}
+    return [vm.name for vm in vms if vm.tier in later]
+
+
 def crowded(spec: ClusterSpec, vms: Sequence[Vm]) -> Iterator[str]:
     """Yield the VMs that are strictly apart, and have no spare host."""
     groups = [[vm for vm in vms if vm.name in it.vms] for it in spec.placement.apart if it.strict]

@@ -84,6 +84,76 @@ def test_no_failover_is_promised_if_all_vms_are_exceptions(site, changes):
     assert "no VM is sure to restart" in assessment.does_not_survive[0]
 
 
+PROMISE = "the loss of any one host: its VMs restart elsewhere"
+PORTALS = "storage.iscsi.targets[0].portals"
+EXPORT = {"device": "elm:/export", "directory": "/mnt/vms", "fstype": "nfs"}
+
+
+@pytest.mark.parametrize(
+    ("changes", "section", "words"),
+    [
+        ({PORTALS: ["172.16.1.21", "172.16.2.21:3260"]}, SINGLE, "the node ash: it serves"),
+        ({PORTALS: ["172.16.1.21", "172.16.1.22"]}, "unknown", "the node ash, the node elm serve"),
+        ({PORTALS: ["172.16.10.2"]}, SINGLE, "the VM dns1: it serves"),
+        ({PORTALS: ["172.16.10.2"]}, FAILS, "a blackout"),
+        (
+            {
+                "cib.resources": [
+                    {"id": "nfs", "agent": "ocf:heartbeat:Filesystem", "params": EXPORT}
+                ]
+            },
+            SINGLE,
+            "the node elm: it serves the storage elm:/export",
+        ),
+        (
+            {"fencing": {"devices": [BOARD | {"agent": "fence_virsh", "params": {"ip": "oak"}}]}},
+            FAILS,
+            "the loss of oak: the fence device",
+        ),
+    ],
+)
+def test_no_failover_is_promised_with_a_server_in_the_cluster(site, changes, section, words):
+    assessment = site(changes)
+    assert not [line for line in assessment.survives if "any one host" in line]
+    assert words in "\n".join(getattr(assessment, section))
+
+
+def test_a_target_with_a_portal_outside_survives_a_host(site):
+    assert site({PORTALS: ["172.16.1.21", "172.16.4.10"]}).survives[0] == PROMISE
+
+
+@pytest.mark.parametrize(
+    ("source", "is_shared"),
+    [
+        ({"file": "/var/lib/libvirt/images/erp.qcow2"}, False),
+        ({"file": "/srv/guests-old/erp.qcow2"}, False),
+        ({"dev": "/dev/vg-local/erp"}, False),
+        ({"protocol": "nbd", "name": "erp"}, False),
+        ({"file": "/srv/guests/erp/more.qcow2"}, True),
+        ({"dev": "/dev/disk/by-id/scsi-erp"}, True),
+    ],
+)
+def test_a_disk_outside_of_the_storage_is_an_exception(site, source, is_shared):
+    disk = {"source": source, "target": {"dev": "vdx"}}
+    assessment = site({"vms[2].domain": {"devices": {"disks": [disk]}}})
+    assert assessment.survives[0] == PROMISE + ("" if is_shared else ", except erp")
+    assert ("whether erp can restart" in str(assessment.unknown)) != is_shared
+
+
+def test_a_device_of_the_host_is_an_exception(site):
+    card = "<hostdev type='pci'><source><address bus='1' slot='0'/></source></hostdev>"
+    assessment = site({"vms[2].domain": {"devices": {"raw": [card]}}})
+    assert assessment.survives[0] == f"{PROMISE}, except erp"
+
+
+def test_a_vm_waits_for_an_earlier_tier_on_one_host(site):
+    tiers = [{"name": "web", "after": "app"}, {"name": "app", "after": "db"}, {"name": "db"}]
+    changes = {"tiers": tiers, "vms[2].tier": "db", "vms[3].tier": "app", "vms[4].tier": "web"}
+    assert site(changes).survives[0] == PROMISE
+    pinned = site(changes | {"vms[2].pinned_to": "ash"})
+    assert pinned.survives[0] == f"{PROMISE}, except erp, shop, payroll"
+
+
 def test_boards_alone_survive_only_a_crash(site):
     assessment = site({"fencing": {"devices": [BOARD]}})
     assert assessment.survives[0].startswith("a crash of any one host")

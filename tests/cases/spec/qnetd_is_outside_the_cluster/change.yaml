@@ -1,0 +1,1 @@
+corosync.quorum: {device: {model: net, votes: 1, net: {host: 192.168.56.102}}}
