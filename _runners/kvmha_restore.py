@@ -30,7 +30,7 @@ def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     has its pillar ``entry``. ``kvmha.tasks`` shows its progress and outcome.
 
     :param str name: Name of the VM whose backup is restored.
-    :param str backup: Name of the backup. Default: the newest.
+    :param str backup: Name of the backup. Default: the newest, if all are of one VM.
     :param str to: Name of a new VM, which gets its own UUID and MAC addresses. Default: in place.
     :param str cluster: The cluster that made the backup. Default: this one.
     :param str confirm: The restored VM's name. Required to replace data.

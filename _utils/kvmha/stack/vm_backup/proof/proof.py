@@ -38,7 +38,7 @@ _MEMORY_SECONDS = 3.0
 def provable(here: NodeContext, vm: str, backup: str = "") -> str:
     """Return the backup that ``prove`` would boot; raise KvmhaError if it could not begin here."""
     refuse_busy(here.cluster.folder_of(here.vm(vm)), PROOF)
-    return _fitting(here, here.vm(vm), find(here.cluster, vm, backup)).backup.name
+    return _fitting(here, here.vm(vm), find(here.cluster, vm, backup, prefer_own=True)).backup.name
 
 
 @lasts
@@ -55,7 +55,7 @@ def prove(here: NodeContext, vm: str, backup: str = "") -> Attempt:
     ):
         try:
             with store.in_use(here.cluster, vm):
-                _prove(here, task, machine, find(here.cluster, vm, backup))
+                _prove(here, task, machine, find(here.cluster, vm, backup, prefer_own=True))
         except (Damaged, Unbootable) as error:
             attempt = _record(here, machine, task, error)
             raise

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from kvmha.core import files, limits, printable
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.records import NewerFormat
 from kvmha.core.values import MIB
@@ -80,10 +80,13 @@ def require_name(name: str) -> None:
         raise KvmhaError(f"{name!r} is not a name", hint="use letters, digits, '.', '-' and '_'")
 
 
-def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Backup:
+def find(
+    cluster: ClusterSpec, vm: str, name: str = "", former: str = "", *, prefer_own: bool = False
+) -> Backup:
     """Return the backup ``name`` of ``vm``, or its newest, by this or the ``former`` cluster.
 
     A child reads the directory. Raises KvmhaError if there is none, Hangs, and Damaged.
+    If several VMs of that name have backups, it raises Refused without ``name`` or ``prefer_own``.
     """
     require_name(vm)
     try:
@@ -93,7 +96,8 @@ def find(cluster: ClusterSpec, vm: str, name: str = "", former: str = "") -> Bac
     if former:
         require_name(former)
         cluster = replace(cluster, cluster=replace(cluster.cluster, name=former, former_names=()))
-    return in_child(partial(_find, cluster, vm, name, identity), cluster.vm_backups.directory)
+    work = partial(_find, cluster, vm, name, identity, prefer_own=prefer_own)
+    return in_child(work, cluster.vm_backups.directory)
 
 
 def holding(own: Path, vm: str, names: Sequence[str]) -> Path:
@@ -128,9 +132,17 @@ def check(
     return Backup(folder, chain[0], text, variables, tpm, layers, lengths)
 
 
-def _find(cluster: ClusterSpec, vm: str, name: str, identity: Identity, advance: Advance) -> Backup:
+def _find(
+    cluster: ClusterSpec,
+    vm: str,
+    name: str,
+    identity: Identity,
+    advance: Advance,
+    *,
+    prefer_own: bool,
+) -> Backup:
     folder = holding(store.folder_of(cluster, vm), vm, [name])
-    name, notes = _choose(folder, name, identity, advance)
+    name, notes = _choose(folder, name, identity, advance, prefer_own=prefer_own)
     try:
         chain = store.chain(folder, name)
     except NewerFormat:
@@ -148,7 +160,7 @@ def _find(cluster: ClusterSpec, vm: str, name: str, identity: Identity, advance:
 
 
 def _choose(
-    folder: Path, name: str, identity: Identity, advance: Advance
+    folder: Path, name: str, identity: Identity, advance: Advance, *, prefer_own: bool
 ) -> tuple[str, tuple[str, ...]]:
     """Return ``name``, or else the newest backup of the VM ``identity``; and notes on namesakes."""
     vm, names = folder.name, store.names(folder)
@@ -160,15 +172,17 @@ def _choose(
     if name and name not in names:
         hint = f"the newest are {printable.some(names[::-1], 5)}"
         raise KvmhaError(f"{folder} has no backup {name!r}", hint=hint)
-    foreign, is_known = {}, False
+    foreign, own = {}, ""
     for item in names:
         advance(item, 0, 0)
         with suppress(KvmhaError):  # a damaged one is not passed over in silence
             if identity.owns(manifest := store.manifest(folder, item)):
-                is_known = True
+                own = item
             else:
                 foreign[item] = manifest.identity
-    name = name or [item for item in names if not (is_known and item in foreign)][-1]
+    if not (name or prefer_own):
+        _refuse_namesakes(vm, own, foreign)
+    name = name or [item for item in names if not (own and item in foreign)][-1]
     notes = []
     if name in foreign and (foreign[name] or identity != Identity()):
         notes.append(
@@ -177,6 +191,18 @@ def _choose(
     if rest := [item for item, owner in foreign.items() if owner != foreign.get(name)]:
         notes.append(f"another VM named {vm} has backups too; its newest is {rest[-1]}")
     return name, tuple(notes)
+
+
+def _refuse_namesakes(vm: str, own: str, foreign: Mapping[str, str]) -> None:
+    """Leave the choice to the user: after a disaster, the present VM is a new and empty one."""
+    others = sorted({owner: name for name, owner in foreign.items()}.values(), reverse=True)
+    newest = [f"{own} of the present {vm}"] if own else []
+    newest += [f"{name} of a former {vm}, or another cluster's" for name in others]
+    if len(newest) > 1:
+        raise Refused(
+            f"{len(newest)} VMs named {vm} have backups; the newest are {'; '.join(newest[:5])}",
+            hint=f"choose one with backup=NAME; salt-run kvmha.vm_backups {vm} lists them all",
+        )
 
 
 def _layers(folder: Path, chain: Sequence[Manifest], disk: SavedDisk) -> list[Layer]:

@@ -16,6 +16,7 @@ from kvmha.operations.vm.restore import on_node
 from kvmha.operations.vm.restore import stop as restore_stop
 from kvmha.stack.host.room import NoRoom
 from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store.source import find
 from kvmha.stack.vm_backup.transfer.load import Damaged
 from kvmha.stack.vm_backup.transfer.nbd import served
 from kvmha.stack.vms.domain import format as domain
@@ -91,14 +92,22 @@ def test_a_clone_keeps_its_backup_from_expiry_and_only_children_touch_the_nas(si
     assert "under vms: {name: web2" in latest(str(site.folder("web2")), RESTORE).outcome
 
 
-def test_the_default_is_the_vms_own_backup_and_a_namesakes_is_named(site):
+def test_with_backups_of_a_namesake_the_user_chooses(site):
     cluster = site.here.cluster
     store.give_id(cluster, cluster.vms[0])
-    reseal(backup(site, FULL), identity=store.identity(cluster, "web1").id)
-    reseal(backup(site, LATER), identity="other")
-    plan = site.preview("web1")
-    assert FULL in plan.changes[0].new and f"its newest is {LATER}" in plan.notes[0]
-    assert "is of another VM named web1" in site.preview("web1", backup=LATER).notes[0]
+    reseal(backup(site, FULL), identity="former")
+    reseal(backup(site, LATER), identity=store.identity(cluster, "web1").id)
+    for to in ("", "web2"):
+        with pytest.raises(Refused, match=f"{LATER} of the present web1; {FULL} of a former"):
+            site.preview("web1", to=to)
+    assert f"its newest is {FULL}" in site.preview("web1", backup=LATER).notes[0]
+    assert "is of another VM named web1" in site.preview("web1", backup=FULL).notes[0]
+    assert find(cluster, "web1", prefer_own=True).name == LATER
+    reseal(backup(site, LATER), identity="third")
+    with pytest.raises(Refused, match="2 VMs named web1 have backups"):
+        site.preview("web1")
+    reseal(backup(site, LATER), identity="former")
+    assert LATER in site.preview("web1").changes[0].new
 
 
 def test_a_disk_that_the_saved_xml_lacks_and_a_stray_file_do_not_matter(site):
