@@ -10,15 +10,20 @@ import signal
 import subprocess
 
 import pytest
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kvmha.core import files, read_only
 from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
+from kvmha.jobs.on_node import receive
 from kvmha.jobs.salt_adapter import commands
+from kvmha.jobs.salt_adapter.caller import for_master
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import disruptive
 from kvmha.stack.history import caller
 from kvmha.stack.history.store import Store
+from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar import load
 from salt import payload
 from tests.salt.conftest import ROOT
@@ -76,6 +81,43 @@ def test_a_node_records_only_the_jobs_that_no_command_has_sent(tmp_path, monkeyp
     found = list(Store(tmp_path).entries())
     assert [it.outcome for it in found] == ([] if metadata else ["begun", "done"])
     assert all(".fence h2 in state.apply on " in it.text for it in found)
+
+
+def test_only_the_nodes_can_read_the_lines_in_a_job(tmp_path, monkeypatch, example):
+    pem = serialization.Encoding.PEM
+    keys = {name: rsa.generate_private_key(65537, 1024) for name in ("master", "ha-host1", "web")}
+    for name, key in keys.items():
+        own = key.private_bytes(
+            pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+        )
+        public = key.public_key().public_bytes(pem, serialization.PublicFormat.SubjectPublicKeyInfo)
+        if name == "master":
+            files.write(tmp_path / "master.pem", own)
+            files.write(tmp_path / "ha-host1/minion_master.pub", public)
+            files.write(tmp_path / "web/minion_master.pub", public)
+        else:
+            files.write(tmp_path / name / "minion.pem", own)
+            files.write(tmp_path / "minions" / name, public)
+    opts = {"cachedir": str(tmp_path), "pki_dir": str(tmp_path)}
+    command, posted = commands.Command(opts, "stop_vm payroll", caller.Caller("alice"), []), []
+    command.works_on(load(example("lab")), {})
+    metadata, command.post = command.metadata(["ha-host1", "ha-host2", "web"]), posted.append
+    command.end("failed", "payroll hangs")
+    assert "payroll" not in f"{metadata}{posted}"
+    job = {"pid": os.getpid(), "metadata": metadata}
+    files.write(tmp_path / "proc/17", payload.dumps(job))
+
+    def outcomes(minion):
+        own = opts | {"id": minion, "pki_dir": str(tmp_path / minion)}
+        (store := Store(tmp_path / minion / "history")).create()
+        monkeypatch.setattr(Store, "of_host", lambda *_: store)
+        with for_master(own):
+            begun = [it.outcome for it in store.entries()]
+        receive(Minion(opts=own), posted[0])
+        return begun, [it.outcome for it in store.entries()]
+
+    assert outcomes("ha-host1") == (["begun"], ["begun", "failed"])
+    assert outcomes("web") == ([], [])
 
 
 def test_the_caller_of_an_orchestration_does_not_own_the_masters_files(tmp_path, example):

@@ -15,10 +15,10 @@ from kvmha.jobs import incidents, lock, progress
 from kvmha.jobs.on_node import receive
 from kvmha.jobs.salt_adapter import commands, waiting
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.sealed_lines import SealedLines
 from kvmha.jobs.salt_adapter.waiting import Replies, Silent
 from kvmha.model.cluster import ClusterSpec, Deadlines
 from kvmha.stack import node_calls
-from kvmha.stack.history.store import Batch
 from kvmha.stack.node_calls import AT_WORK, Minion, NodeContext
 
 C = TypeVar("C", bound=NodeContext | Minion)
@@ -227,9 +227,9 @@ class Nodes:
             command.post = self._post_history
         return by_name(replies)
 
-    def _post_history(self, batch: Batch) -> None:
-        """Publish ``batch`` to all nodes, and wait for none."""
-        entry, request = node_calls.request(receive, batch)
+    def _post_history(self, lines: SealedLines) -> None:
+        """Publish ``lines`` to all nodes, and wait for none."""
+        entry, request = node_calls.request(receive, lines)
         request["confirm"] = request["name"]
         with self.master.world.start([*self.minions.values()], entry, request, lambda _: None):
             pass

@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 
 from kvmha.core.plan import Plan
+from kvmha.jobs.salt_adapter.sealed_lines import SealedLines
 from kvmha.stack.history.exchange import take_from_master
-from kvmha.stack.history.store import Batch, Store
+from kvmha.stack.history.store import Store
 from kvmha.stack.node_calls import Minion, NodeContext, acts, lasts, looks
 from kvmha.stack.storage import marks
 
@@ -27,9 +28,10 @@ def plan_votes(here: NodeContext) -> Plan:
 
 
 @lasts  # so the next command does not wait for it
-def receive(here: Minion, batch: Batch) -> bool:
-    """Add ``batch`` to this node's history; return False if it keeps none."""
+def receive(here: Minion, lines: SealedLines) -> bool:
+    """Add ``lines`` to this node's history; return False if it keeps none."""
     store = Store.of_host()
-    if is_kept := store.folder.exists():
+    is_kept = store.folder.exists()
+    if is_kept and (batch := lines.news(here.opts, store)):
         take_from_master(here.runner, store, batch)
     return is_kept

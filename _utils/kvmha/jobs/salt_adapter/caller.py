@@ -25,7 +25,7 @@ def for_master(opts: Mapping[str, Any]) -> Iterator[None]:
     """Let the block work for the master's command, and keep the lines that came with its job."""
     rider, store = _rider(_own_job(opts)) or Rider(caller.Caller()), Store.of_host()
     if os.access(store.folder, os.F_OK):
-        harmless(lambda: store.take(rider.batch))
+        harmless(lambda: (batch := rider.lines.news(opts, store)) and store.take(batch))
     with caller.serving(rider.caller):
         yield
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import field, replace
 from functools import partial
@@ -14,6 +14,7 @@ from kvmha.core import read_only, secrets, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
+from kvmha.jobs.salt_adapter.sealed_lines import SealedLines, Sealer
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.history.caller import Caller
 from kvmha.stack.history.entry import COMMAND, DONE, FAILED, REFUSED
@@ -33,7 +34,7 @@ class Rider:
     """The metadata of a command's Salt jobs: its caller, and the end of the master's log."""
 
     caller: Caller
-    batch: Batch = field(default_factory=Batch)
+    lines: SealedLines = field(default_factory=SealedLines)
 
 
 class Command(Recording):
@@ -41,11 +42,13 @@ class Command(Recording):
 
     def __init__(self, opts: Mapping[str, Any], text: str, by: Caller, vms: Iterable[str]) -> None:
         super().__init__(COMMAND, text, by, vms)
-        self.post: Callable[[Batch], None] | None = None
+        self.post: Callable[[SealedLines], None] | None = None
         self.hidden: frozenset[str] = frozenset()
         self.has_acted = self.is_refused = False
-        self._cache, self._rider = str(opts.get("cachedir", "")), Rider(by)
+        self._cache, self._by = str(opts.get("cachedir", "")), by
+        self._sealer, self._riding = Sealer(opts), Batch()
         self._former_names: dict[str, tuple[str, ...]] = {}
+        self._nodes: frozenset[str] = frozenset()
 
     def works_on(self, cluster: ClusterSpec, pillar: Mapping[str, Any]) -> None:
         """Write the beginning to the history of ``cluster``, unless that was done before."""
@@ -53,13 +56,14 @@ class Command(Recording):
             return
         self.hidden |= frozenset(secrets_of(pillar).values())
         self._former_names = {vm.name: vm.former_names for vm in cluster.vms}
+        self._nodes = frozenset(node.minion_id for node in cluster.nodes)
         self.concerns(self.entry.vms)
         self.keep_in(Store.of_master(self._cache, cluster.cluster.first_name))
 
     def keep_in(self, store: Store) -> None:
         """Also let the beginning ride to the nodes."""
         super().keep_in(store)
-        self._rider = replace(self._rider, batch=harmless(lambda: store.latest(_RIDING)) or Batch())
+        self._riding = harmless(lambda: store.latest(_RIDING)) or Batch()
 
     def concerns(self, data: object) -> None:
         """List the command under each VM that ``data`` names, by itself or as a resource."""
@@ -71,9 +75,11 @@ class Command(Recording):
         if self.store and self.entry != before:  # the command may be killed before its end
             self.keep_in(self.store)
 
-    def metadata(self) -> dict[str, Any]:
-        """Return Salt's ``metadata`` for a job. Nodes with an earlier release ignore it."""
-        return {"kvmha": serialize.to_dict(self._rider)}
+    def metadata(self, minions: Collection[str]) -> dict[str, Any]:
+        """Return Salt's ``metadata`` for a job. It has lines for the nodes among ``minions``."""
+        nodes = self._nodes.intersection(minions)
+        lines = harmless(lambda: self._sealer.seal(self._riding, nodes), seconds=10)
+        return {"kvmha": serialize.to_dict(Rider(self._by, lines or SealedLines()))}
 
     def end(self, outcome: str, detail: str = "") -> None:
         """Also tell the nodes."""
@@ -86,7 +92,8 @@ class Command(Recording):
         lines = secrets.without_values(detail, self.hidden).splitlines()
         super().end(outcome, " ".join(secrets.shown("", it.strip()) or "" for it in lines))
         if (store := self.store) and (post := self.post):
-            harmless(lambda: post(store.latest(_DELIVERED)), seconds=10)
+            seal = partial(self._sealer.seal, minions=self._nodes)
+            harmless(lambda: post(seal(store.latest(_DELIVERED))), seconds=10)
         if self.store:
             harmless(self.store.trim, seconds=60)  # seldom has any work
 

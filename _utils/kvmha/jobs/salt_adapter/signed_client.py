@@ -64,7 +64,8 @@ class SignedJob:
         tell: Callable[[str], None],
     ) -> None:
         command = commands.current()
-        rider = {"metadata": command.metadata()} if command and function != "kvmha_job.look" else {}
+        is_look = function == "kvmha_job.look"
+        rider = {"metadata": command.metadata(minions)} if command and not is_look else {}
         job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED, **rider)
         self.minions: Collection[str] = [it for it in minions if it in job.get("minions", ())]
         self._client, self._tell, self._jid = client, tell, job.get("jid")

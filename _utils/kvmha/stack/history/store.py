@@ -37,6 +37,11 @@ class Batch:
     after: int = 0
     lines: tuple[str, ...] = ()
 
+    @property
+    def last(self) -> int:
+        """The number at which it ends."""
+        return _number(self.lines[-1]) if self.lines else self.after
+
 
 @immutable
 class Store:
