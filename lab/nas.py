@@ -29,9 +29,10 @@ printf '[share]\\npath = {SHARE}\\nread only = no\\n' >>/etc/samba/smb.conf
 printf '{_PASSWORD}\\n{_PASSWORD}\\n' | smbpasswd -a -s backup
 systemctl restart nfs-server smbd; sync
 """
+_SMB_OPTIONS = f"nofail,dir_mode=0700,user=backup,pass={_PASSWORD}"
 _CLIENTS = {
     NFS: ("nfs-common", f"{_ADDRESS}:{SHARE} {MOUNT} nfs nofail"),
-    SMB: ("cifs-utils", f"//{_ADDRESS}/share {MOUNT} cifs nofail,user=backup,pass={_PASSWORD}"),
+    SMB: ("cifs-utils", f"//{_ADDRESS}/share {MOUNT} cifs {_SMB_OPTIONS}"),
 }
 
 

@@ -87,10 +87,14 @@ def type_at(point: str) -> str:
     return mounts().get(point, {}).get("type", "")
 
 
+def mount_options(point: str) -> list[str]:
+    """Return the options of the filesystem that is mounted at ``point``."""
+    return format_fstab.options(files.read("/proc/self/mounts") or "", point)
+
+
 def has_one_label(point: str) -> bool:
     """Return True if the mount at ``point`` gives all its files one SELinux label, for good."""
-    options = format_fstab.options(files.read("/proc/self/mounts") or "", point)
-    return any(option.startswith("context=") for option in options)
+    return any(option.startswith("context=") for option in mount_options(point))
 
 
 def fingerprint(path: str) -> str:

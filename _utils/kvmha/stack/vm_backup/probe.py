@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import errno
 from contextlib import suppress
 from pathlib import Path
 
@@ -12,12 +11,10 @@ from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR, filesystem_with_backups
-from kvmha.stack.vm_backup.store.directory import mounted_folder
+from kvmha.stack.vm_backup.store.directory import mounted_folder, try_folder
 from kvmha.stack.vms.tasks.child import in_child
 
 _SECONDS = 60.0
-# On a full NAS, backups must still begin: they expire old ones. Another probe removes our folder.
-_HARMLESS = (errno.ENOSPC, errno.EDQUOT, errno.ENOENT)
 
 
 def fault(here: NodeContext, seconds: float = 10.0) -> str:
@@ -43,13 +40,4 @@ def probe(here: NodeContext, root: Path) -> str:
 
 
 def _write(here: NodeContext) -> None:
-    """Make a folder, not a file: no signal ends the wait for a file's data."""
-    own = mounted_folder(here.cluster, "vm").parent
-    path = (own if own.is_dir() else own.parent) / f".probe-{here.node}"
-    try:
-        files.make_folder(path)
-    except OSError as error:
-        if error.errno not in _HARMLESS:
-            raise KvmhaError(f"{path.parent} is not writable: {error.strerror or error}") from None
-    with suppress(OSError):
-        files.remove_folder(path)
+    try_folder(mounted_folder(here.cluster, "vm").parent, here.node)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import os
 import signal
+import stat
 import time
 from dataclasses import replace
 from datetime import datetime
@@ -12,6 +13,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from lxml import etree
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
@@ -31,7 +33,7 @@ from kvmha.stack.vm_backup import backup_timer, probe, schedule
 from kvmha.stack.vm_backup.backup_timer import apply, plan
 from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
 from kvmha.stack.vm_backup.store import store
-from kvmha.stack.vm_backup.take import stopped
+from kvmha.stack.vm_backup.take import stopped, take
 from kvmha.stack.vms import backup_state
 from kvmha.stack.vms.domain.desired import Observed, desired_xml
 from kvmha.stack.vms.lock import holder, vm_lock
@@ -248,7 +250,7 @@ def test_overdue_counts_from_the_first_schedule_and_failures_end_with_it(here):
     ("fault", "words"),
     [
         (OSError(errno.EROFS, "Read-only file system"), "is not writable: Read-only"),
-        (lambda _: signal.pause(), "has not responded"),
+        (lambda *_, **__: signal.pause(), "has not responded"),
         (OSError(errno.ENOSPC, "No space left on device"), ""),
     ],
 )
@@ -257,6 +259,40 @@ def test_the_probe_of_a_standin_nas(here, monkeypatch, tmp_path, fault, words):
     monkeypatch.setattr(probe.files, "make_folder", Mock(side_effect=fault))
     error = probe.probe(here, tmp_path)
     assert words in error and bool(error) == bool(words)
+
+
+@pytest.mark.parametrize(
+    "case",  # the share's dir_mode and options, the mode above it, and whether it is refused
+    [
+        (0o755, [], 0o755, True),
+        (0o700, [], 0o755, False),
+        (0o755, [], 0o700, False),
+        (0o700, ["noperm"], 0o755, True),
+        (0o700, ["dynperm"], 0o755, True),
+        (0o755, ["multiuser", "noperm"], 0o755, False),
+    ],
+)
+def test_no_backup_goes_where_every_user_can_read(here, monkeypatch, tmp_path, case):
+    dir_mode, options, above, is_refused = case
+    nas, real_stat = tmp_path / "nas", Path.stat
+
+    def stat_of_share(path, **how):
+        mode, *rest = real_stat(path, **how)
+        shown = dir_mode if path.is_relative_to(nas) else above
+        is_replaced = stat.S_ISDIR(mode) and (path.is_relative_to(nas) or path in nas.parents)
+        return (
+            os.stat_result((stat.S_IFDIR | shown, *rest)) if is_replaced else real_stat(path, **how)
+        )
+
+    monkeypatch.setattr(Path, "stat", stat_of_share)
+    monkeypatch.setattr(host, "mount_options", lambda _: options)
+    assert ("dir_mode=0700" in probe.fault(here, 60)) == is_refused
+    if is_refused:
+        monkeypatch.setattr(take.turn, "running_here", lambda *_: None)
+        monkeypatch.setattr(stopped, "xml", lambda *_: etree.fromstring("<domain/>"))
+        with pytest.raises(KvmhaError, match="every local user could read"):
+            take.plan(here, "ap1")
+    assert not list(nas.iterdir())
 
 
 def test_plan_status_and_metrics_tell_of_a_missing_directory(here, monkeypatch, tmp_path):

@@ -9,6 +9,7 @@ from __future__ import annotations
 import errno
 import os
 import secrets
+import stat
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -29,6 +30,8 @@ from kvmha.stack.vms.tasks.child import Advance
 DRAFTS, _REMOVED = ".partial", ".removed-"
 CONTACT_SECONDS = 30.0  # the limit where giving up loses no work
 _ABANDONED_SECONDS = 2 * 86_400
+# On a full NAS, backups must still begin: they expire old ones. Another probe removes our folder.
+_HARMLESS = (errno.ENOSPC, errno.EDQUOT, errno.ENOENT)
 # Mount points of the host's own disks, with the subvolumes of SUSE's root filesystem.
 _OF_THE_HOST = ("/", "/home", "/opt", "/root", "/run", "/srv", "/tmp", "/usr", "/usr/local", "/var")
 
@@ -36,13 +39,57 @@ _OF_THE_HOST = ("/", "/home", "/opt", "/root", "/run", "/srv", "/tmp", "/usr", "
 def mounted_folder(cluster: ClusterSpec, vm: str) -> Path:
     """Return the folder with the backups of ``vm``; raise KvmhaError unless the NAS is mounted."""
     folder, directory = store.folder_of(cluster, vm), Path(cluster.vm_backups.directory)
-    real, mounts = folder.parents[1], host.mounts()
-    point = next((str(path) for path in (real, *real.parents) if str(path) in mounts), "/")
-    if point in _OF_THE_HOST:
+    if (point := _mount_point(folder.parents[1])) in _OF_THE_HOST:
         text = f"{directory} is not mounted: it lies on the host's own filesystem {point}"
         raise KvmhaError(text, hint="mount the storage for backups there, on all nodes")
     os.statvfs(directory)  # no cache answers this in the server's place
     return folder
+
+
+def _mount_point(path: Path) -> str:
+    mounts = host.mounts()
+    return next((str(it) for it in (path, *path.parents) if str(it) in mounts), "/")
+
+
+def try_folder(top: Path, node: str) -> None:
+    """Raise KvmhaError unless ``node`` can make a private folder in the cluster's folder ``top``.
+
+    It makes no file: no signal ends the wait for a file's data.
+    """
+    path = (top if top.is_dir() else top.parent) / f".probe-{node}"
+    try:
+        files.make_folder(path, mode=0o700)
+        require_private(path)
+    except OSError as error:
+        if error.errno not in _HARMLESS:
+            raise KvmhaError(f"{path.parent} is not writable: {error.strerror or error}") from None
+    finally:
+        with suppress(OSError):
+            files.remove_folder(path)
+
+
+def require_private(folder: Path) -> None:
+    """Raise KvmhaError if every user can enter ``folder``, which was made with the mode 0700."""
+    if is_open_to_all(folder) and folder.exists():  # another probe may have removed it
+        point = _mount_point(folder)
+        raise KvmhaError(
+            f"{point} ignores file modes, so every local user could read the backups: mount it "
+            "with dir_mode=0700 and without noperm or dynperm, or below a directory of mode 0700"
+        )
+
+
+def is_open_to_all(folder: Path) -> bool:
+    """Return True if no mode keeps other users out of ``folder``, as far as it exists.
+
+    With ``noperm``, SMB's client checks no mode, and with ``dynperm`` it shows modes that it then
+    forgets. With ``multiuser``, the server checks each user (mount.cifs(8)).
+    """
+    point = _mount_point(folder)
+    options = set(host.mount_options(point))
+    if "multiuser" in options:
+        return False
+    guards = Path(point).parents if options & {"noperm", "dynperm"} else (folder, *folder.parents)
+    return all(it.stat().st_mode & stat.S_IXOTH for it in guards if it.exists())
 
 
 def survey(folder: Path, advance: Advance) -> Shelf:

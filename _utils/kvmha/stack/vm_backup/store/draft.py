@@ -17,7 +17,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.values import utc
 from kvmha.stack.vm_backup.format_records import Manifest
 from kvmha.stack.vm_backup.store import source, store
-from kvmha.stack.vm_backup.store.directory import DRAFTS, once_closed
+from kvmha.stack.vm_backup.store.directory import DRAFTS, once_closed, require_private
 from kvmha.stack.vm_backup.transfer import stream
 from kvmha.stack.vms.tasks.child import Advance
 
@@ -37,6 +37,7 @@ class Draft:
         """Make a draft in the ``folder`` of the VM with the ID ``owner``."""
         path = folder / DRAFTS / f"{owner}-{secrets.token_hex(4)}"
         files.make_folder(path, mode=0o700)
+        require_private(path)  # a NAS that was full could not be tried
         return cls(path, _reconnects())
 
     def publish(

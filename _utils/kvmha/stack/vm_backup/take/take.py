@@ -13,6 +13,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused, TimedOut
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.values import age, rounded_size
 from kvmha.model.vms import Vm
 from kvmha.stack.host import room
@@ -106,7 +107,7 @@ class _Backup:
         self.rules = schedule.policy(here.cluster, vm.name)
         self.history = store.history(here.cluster, vm)
         self.identity = store.identity(here.cluster, vm.name)
-        self.shelf = self._briefly(self._survey)
+        self.shelf = self._briefly(self._prepare)
         self.folder, self.base = self.shelf.folder, self._base(full)
 
     def preview(self) -> Plan:
@@ -160,6 +161,13 @@ class _Backup:
     def _briefly(self, work: Callable[[Advance], R]) -> R:
         place = self.cluster.vm_backups.directory
         return in_child(work, place, directory.CONTACT_SECONDS, on_tick=self.check)
+
+    def _prepare(self, advance: Advance) -> Shelf:
+        """Survey a folder that may get a new backup."""
+        shelf = self._survey(advance)
+        if directory.is_open_to_all(shelf.folder):
+            upkeep(Upkeep.PROBE, lambda: directory.try_folder(shelf.folder.parent, self.here.node))
+        return shelf
 
     def _survey(self, advance: Advance) -> Shelf:
         return directory.survey(directory.mounted_folder(self.cluster, self.vm.name), advance)
