@@ -6,10 +6,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
-from kvmha.core.values import age, rounded_size, timestamp, utc
+from kvmha.core.values import MIB, age, rounded_size, timestamp, utc
 from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Aspect, Crm, Host, VmBackups, known
 from kvmha.observing.facts.figures import EVENTS, Figures
+from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.status import Place, Status
 from kvmha.observing.problems.vms import is_hidden
@@ -17,6 +19,7 @@ from kvmha.observing.views.page import wording
 from kvmha.stack.history.entry import merged
 from kvmha.stack.history.query import sentence
 from kvmha.stack.notifications.events import BACKUP_FAILED, FENCING, VM_FAILED
+from kvmha.stack.resources import placement
 from kvmha.stack.vm_backup.format_records import Attempts, History
 
 BAD, ODD = "bad", "odd"
@@ -123,17 +126,25 @@ class Overview:
         active = wording.vm_labels(node)
         vms = [vm for vm in self.spec.vms if vm.name in active]
         offered = next(item.capacity for item in self.spec.nodes if item.name == name)
-        memory = offered.memory if offered else figures.memory
         cpus = (offered and offered.cpus) or figures.cpus
         uncounted = f" ({len(active) - len(vms)} of unknown size)" if len(active) > len(vms) else ""
         return (
             Cell(name),
             state,
             Cell(f"{len(active)}{uncounted}"),
-            _free(sum(vm.memory for vm in vms), memory, when_full=ODD),
+            _free(*self._memory(node, vms, figures), when_full=ODD),
             Cell(f"{sum(vm.vcpus for vm in vms)} of {cpus}"),
             Cell(age(host.uptime) if (host := known(node.host)) else "unknown"),
         )
+
+    def _memory(self, node: ObservedNode, vms: Sequence[Vm], figures: Figures) -> tuple[int, int]:
+        """Return the bytes that are taken and offered: Pacemaker's count, or else the plan's."""
+        own, crm = known(node.configuration), known(node.crm)
+        if own and crm and (own.room.capacities or own.room.needs):
+            used = own.room.used(node.name, crm.resources)
+            return used * MIB, own.room.capacities.get(node.name, 0) * MIB
+        offered = placement.capacity(self.spec, node.name, (own and own.memory) or figures.memory)
+        return sum(placement.need(self.spec, vm) for vm in vms), offered
 
     def _store(self, name: str, kind: str, nodes: Sequence[str]) -> Row:
         space = next((it.space[name] for it in self.figures.values() if name in it.space), None)

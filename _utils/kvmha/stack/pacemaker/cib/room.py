@@ -32,13 +32,16 @@ class Room:
     needs: Mapping[str, int] = field(default_factory=dict)
     avoided: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
+    def used(self, host: str, places: Mapping[str, Collection[str]]) -> int:
+        """Return the needs of the resources whose ``places`` include ``host``."""
+        return sum(need for name, need in self.needs.items() if host in places.get(name, ()))
+
     def shortage(
         self, resource: str, places: Mapping[str, Collection[str]], hosts: Iterable[str]
     ) -> str:
         """Return why ``resource`` fits on none of ``hosts``; empty if it runs, or would fit."""
         free = {
-            host: self.capacities.get(host, 0)
-            - sum(need for name, need in self.needs.items() if host in places.get(name, ()))
+            host: self.capacities.get(host, 0) - self.used(host, places)
             for host in hosts
             if host not in self.avoided.get(resource, ())
         }

@@ -7,6 +7,7 @@ from dataclasses import replace
 import lxml.html
 import pytest
 
+from kvmha.observing.facts.aspects import Configuration
 from kvmha.observing.facts.figures import Figures, Space
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.checks import status
@@ -14,6 +15,7 @@ from kvmha.observing.views.page import wording
 from kvmha.observing.views.page.html import of_cluster
 from kvmha.observing.views.page.overview import Overview
 from kvmha.stack.history.entry import Entry
+from kvmha.stack.pacemaker.cib.room import Room
 from kvmha.stack.vm_backup.format_records import Attempt, Attempts, History
 from tests.support.observed import changed as with_facts
 from tests.unit.observing.problems.test_status import CASES, SPEC, found_in
@@ -85,8 +87,8 @@ def test_a_lost_host_comes_first_and_the_others_show_their_room():
     page = page_of(of_case("node_lost"))
     assert [row[:5] for row in rows(page, "hosts")] == [
         ["ha-host3", "does not respond", "", "unknown", ""],
-        ["ha-host1", "online", "2", "13.0GiB free of 16.0GiB", "2 of 8"],
-        ["ha-host2", "online, DC", "1", "15.0GiB free of 16.0GiB", "1 of 8"],
+        ["ha-host1", "online", "2", "10.6GiB free of 14.0GiB", "2 of 8"],
+        ["ha-host2", "online, DC", "1", "12.9GiB free of 14.0GiB", "1 of 8"],
     ]
     assert [row[2] for row in rows(page, "storage")] == [
         "5.0GiB free of 100.0GiB",
@@ -95,6 +97,21 @@ def test_a_lost_host_comes_first_and_the_others_show_their_room():
     assert rows(page, "events") == [
         ["2026-11-27 17:59:02", "58 s ago", "Host ha-host3 was fenced."]
     ]
+
+
+def test_the_free_memory_is_that_which_pacemaker_counts():
+    overview = of_case("healthy")
+    snapshot = overview.status.snapshot
+    places = snapshot.node("ha-host2").crm.resources
+    (vm,) = (name for name in places if name.startswith("vm-") and "ha-host2" in places[name])
+    room = Room({"ha-host1": 869, "ha-host2": 869}, {vm: 163})
+    nodes = tuple(replace(it, configuration=Configuration(room=room)) for it in snapshot.nodes)
+    found = replace(overview.status, snapshot=replace(snapshot, nodes=nodes))
+    assert {row[0].text: row[3].text for row in replace(overview, status=found).hosts()} == {
+        "ha-host1": "869MiB free of 869MiB",
+        "ha-host2": "706MiB free of 869MiB",
+        "ha-host3": "0KiB free of 0KiB",
+    }
 
 
 @pytest.mark.parametrize(
