@@ -140,12 +140,12 @@ def test_a_misplaced_vm_gets_the_command_that_was_meant(site, command, meant):
         ("snapshot_vm web1 db1", "no snapshot of db1 was taken", "takes one VM"),
     ],
 )
-def test_a_released_call_works_and_says_what_it_did_not_do(site, command, undone, hint):
+def test_a_call_that_would_leave_a_vm_out_fails(site, command, undone, hint):
     outcome = site.type(command)
-    assert outcome.status == 0, outcome.problems
-    (warning,) = outcome.answer["warnings"]
-    assert warning.startswith(undone)
-    assert hint in warning
+    assert outcome.status == 1
+    (problem,) = outcome.problems
+    assert problem.startswith(undone) and "nothing was changed" in problem
+    assert hint in problem
 
 
 @pytest.mark.parametrize(
@@ -157,6 +157,7 @@ def test_a_released_call_works_and_says_what_it_did_not_do(site, command, undone
         "stop_vm tag:front web1",
         "stop alpha test=True",
         "snapshot_vm web1 before",
+        "snapshot_vm web1 snapshot=db1",
     ],
 )
 def test_a_proper_call_gets_no_warning(site, command):

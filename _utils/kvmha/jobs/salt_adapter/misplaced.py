@@ -17,7 +17,7 @@ from itertools import takewhile
 from typing import Any
 
 from kvmha.core import printable
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector, names_in
 from kvmha.model.cluster import ClusterSpec
 
@@ -32,6 +32,7 @@ _FOR_A_VM = {
     "stop": "stop_vm",
     "watch": "vms",
 }
+# These would succeed without doing anything for the misplaced VM, so they are refused.
 _LEFT_UNDONE = {
     "backup": "no disk of {} was saved",
     "snapshot_vm": "no snapshot of {} was taken",
@@ -86,10 +87,7 @@ class Call:
             return answer
         lines = []
         if self.misplaced:
-            undone = _LEFT_UNDONE.get(self.function, "the command was not applied to {}")
-            read = f"{self.misplaced[0]} was read as the argument {self._place}"
-            text = f"{undone.format(', '.join(self.misplaced))}: {read}"
-            lines = [str(KvmhaError(text, hint=self._advice(self.misplaced)))]
+            lines = [str(KvmhaError(self._text(), hint=self._advice(self.misplaced)))]
         elif answer.get("retcode") and not self.is_checked and self._place == "minion":
             lines = self.guesses()
         key = "problems" if answer.get("retcode") else "warnings"
@@ -115,6 +113,21 @@ class Call:
             text = f"kvmha.{self.function} is for the whole cluster, not for {', '.join(words)}"
             raise KvmhaError(f"{text}; nothing was changed", hint=self._advice(words))
         self.misplaced = words
+        if not any(map(is_selector, self._own)):  # else ``selects`` decides
+            self.refuse_undone()
+
+    def refuse_undone(self) -> None:
+        """Raise Refused if the function's success would hide that a VM was left out."""
+        if self.misplaced and self.function in _LEFT_UNDONE:
+            text, words = self._text(), self.misplaced
+            self.misplaced = []  # the error tells it
+            meant = f"if that was meant, write {self._place}={words[0]}"
+            raise Refused(f"{text}; nothing was changed; {meant}", hint=self._advice(words))
+
+    def _text(self) -> str:
+        undone = _LEFT_UNDONE.get(self.function, "the command was not applied to {}")
+        read = f"{self.misplaced[0]} was read as the argument {self._place}"
+        return f"{undone.format(', '.join(self.misplaced))}: {read}"
 
     @property
     def _vm(self) -> inspect.Parameter | None:
@@ -166,8 +179,10 @@ def check(load: Callable[[], ClusterSpec]) -> None:
 
 def selects(vms: Sequence[str]) -> None:
     """Tell the watched call the ``vms`` of its selectors: to repeat one of them is no mistake."""
-    if (call := _current.get()) and call.misplaced and {*vms} & {*names_in(call.misplaced[0])}:
-        call.misplaced = []
+    if call := _current.get():
+        if call.misplaced and {*vms} & {*names_in(call.misplaced[0])}:
+            call.misplaced = []
+        call.refuse_undone()
 
 
 def _command(function: str, args: Sequence[Any], kwargs: Mapping[str, Any]) -> str:
