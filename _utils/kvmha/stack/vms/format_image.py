@@ -8,9 +8,11 @@ Sources: docs/interop/ and block/*.c of QEMU.
 
 from __future__ import annotations
 
+import re
 import struct
 from collections.abc import Callable
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR
 
@@ -36,6 +38,31 @@ _FOREIGN = {
     "bochs": ((0, b"Bochs Virtual HD Image"),),
     "cloop": ((0, b"#!/bin/sh\n#V2.0 Format\n"),),
 }
+# Files that are downloaded in place of a disk: their first bytes, and how to get the disk out.
+_PACKED = {
+    "packed with xz": (rb"\xfd7zXZ\0", "unxz"),
+    "packed with lzma": (rb"\x5d\0\0..\xff{8}", "unlzma"),
+    "packed with gzip": (rb"\x1f\x8b\x08", "gunzip"),
+    "packed with bzip2": (rb"BZh[1-9]1AY&SY", "bunzip2"),
+    "packed with zstd": (rb"\x28\xb5\x2f\xfd|[\x50-\x5f]\x2a\x4d\x18", "unzstd"),
+    "packed with lz4": (rb"\x04\x22\x4d\x18", "unlz4"),
+    "packed with lzop": (rb"\x89LZO\0", "lzop -d"),
+    "a zip archive": (rb"PK\x03\x04", "unzip"),
+    "a 7z archive": (rb"7z\xbc\xaf\x27\x1c", "7z x"),
+    "a RAR archive": (rb"Rar!\x1a\x07", "unrar x"),
+    "a tar archive or an OVA": (rb".{257}ustar", "tar -xf"),
+    "a backup of Proxmox": (rb"VMA\0", "vma extract"),
+}
+_TEXTS = {
+    "empty": rb"\Z",
+    "a web page or XML": rb"(?i)(\xef\xbb\xbf)?\s*<(!doctype|!--|html|head|\?xml|domain)",
+    "JSON": rb'\s*\{\s*"\w+"\s*:',
+    "a pointer of Git LFS": rb"version https://git-lfs",
+}
+PACKED_SUFFIXES = (
+    *(".xz", ".lzma", ".gz", ".bz2", ".zst", ".lz4", ".lzo", ".zip", ".7z", ".rar"),
+    *(".tar", ".tgz", ".txz", ".ova", ".vma"),
+)
 
 
 @immutable
@@ -73,6 +100,21 @@ def identify(head: bytes, length: int) -> Image:
         if any(head[at : at + len(magic)] == magic for at, magic in beginnings):
             return Image(name, length)
     return Image("raw", length)
+
+
+def require_disk(head: bytes, name: str) -> None:
+    """Raise KvmhaError if the file ``name``, which begins with ``head``, is known to be no disk.
+
+    A raw disk can begin with anything else. A guest's own disk must not be judged by its content.
+    """
+    for kind, (beginning, command) in _PACKED.items():
+        if re.match(beginning, head, re.DOTALL):
+            hint = f"unpack it with {command}, and name the disk in it"
+            raise KvmhaError(f"{name} is {kind}, not a disk image", hint=hint)
+    for kind, beginning in _TEXTS.items():
+        if re.match(beginning, head):
+            hint = "check its address, and fetch the image again"
+            raise KvmhaError(f"{name} is {kind}, not a disk image", hint=hint)
 
 
 def _reference(head: bytes, version: int) -> str:

@@ -20,7 +20,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.stack.host import room
-from kvmha.stack.vms.format_image import HEADER, Image, identify, is_whole_qcow2
+from kvmha.stack.vms.format_image import HEADER, Image, identify, is_whole_qcow2, require_disk
 from kvmha.stack.vms.guard import guard
 
 _BLOCK = values.MIB
@@ -172,6 +172,12 @@ def _is_write_of(name: str, xml: str) -> bool:
     return name.startswith(f".{xml}.") and len(name) == len(xml) + 10
 
 
+def require_fit(source: str, size: int) -> None:
+    """Raise KvmhaError if ``fill_device`` would refuse ``source`` for a device of ``size``."""
+    with _opened(source, size):
+        pass
+
+
 def fill_device(
     runner: Runner,
     path: str,
@@ -274,6 +280,8 @@ def _opened(path: str | Path, size: int) -> Iterator[_Source]:
 
 def _refuse_unfit(source: _Source, size: int) -> None:
     name, image = source.name, source.image
+    if image.format == "raw":
+        require_disk(os.pread(source.stream.fileno(), HEADER, 0), f"source {name}")
     if image.format not in ("raw", "qcow2"):
         raise KvmhaError(
             f"source {name} is a {image.format} image, expected raw or qcow2",

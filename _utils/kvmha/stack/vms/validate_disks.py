@@ -13,6 +13,7 @@ from kvmha.model.vms import Vm
 from kvmha.model.vms.disks import Disk
 from kvmha.stack.disks.disk_sources import Source, sources, target_names
 from kvmha.stack.vms.cdrom import places
+from kvmha.stack.vms.format_image import PACKED_SUFFIXES
 
 _CHECKSUM = re.compile(r"(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})\Z", re.IGNORECASE)
 _REACHABLE = ("salt://", "http://", "https://", "/")
@@ -129,6 +130,15 @@ def disk_sources_are_reachable(spec: ClusterSpec) -> Iterator[Problem]:
         if source and not source.startswith(_REACHABLE):
             message = "must be a salt:// or http(s):// URL, or an absolute path"
             yield Problem(place, message, "for example salt://images/leap.raw", "DISK_SOURCE")
+
+
+@rule("vms[].disks[].source")
+def disk_sources_are_not_packed(spec: ClusterSpec) -> Iterator[Problem]:
+    """Refuse a source that is named like a packed file. A node also checks the content."""
+    for place, _, disk in _disks(spec):
+        if disk.source.partition("?")[0].lower().endswith(PACKED_SUFFIXES):
+            hint = "unpack it, and name the disk in it; if the disk exists already, remove source"
+            yield Problem(f"{place}.source", "is packed, not a disk image", hint, "DISK_SOURCE")
 
 
 @rule("vms[].disks[].source", "vms[].install.iso")

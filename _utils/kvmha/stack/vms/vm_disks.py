@@ -91,6 +91,8 @@ def make_block(
             consent.refuse(
                 [consent.foreign(name, lost.signatures, spec.consent.overwrite, lost.stamp)]
             )
+            if source:
+                images.require_fit(source, size)
             note = lost.noted(f"disk {disk.place} of {vm.name}, begun as {uuid.uuid4().hex}")
             begun = {"mark": note.text, "gave_up": note.gave_up}
             _note(spec, vm, disk, domain_disks.STARTED, **begun)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import gzip
 import json
+import zlib
 from pathlib import Path
 
 import pytest
 
 from kvmha.core.consent import Note
-from kvmha.core.errors import Refused
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Disruption
 from kvmha.core.runner import Runner
 from kvmha.stack.disks import blockdev, disk_io, identity
@@ -86,6 +88,17 @@ def on_lun(disk, example, changed, tmp_path):
     disk_said = {"device": disk, "size": "64MiB", "source": str(source)}
     changes = {"storage.filesystems[0].mount": str(mount), "vms[0].disks": [disk_said]}
     return load(changed(example("lab"), changes))
+
+
+def test_a_packed_source_leaves_the_disk_of_a_vm_untouched(disk, on_lun, tmp_path):
+    vm, source = on_lun.vms[0], tmp_path / "packed.img"
+    source.write_bytes(gzip.compress(b"disk"))
+    before = Path(disk).read_bytes()
+    with pytest.raises(KvmhaError, match="packed with gzip"):
+        vm_disks.make_block(
+            Runner(), on_lun, vm, vm.disks[0], source=str(source), on_progress=lambda _: None
+        )
+    assert zlib.crc32(Path(disk).read_bytes()) == zlib.crc32(before)
 
 
 @pytest.mark.parametrize("when", ["converted", "written"])

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import bz2
+import gzip
 import json
+import lzma
 import os
 import re
 import stat
 import subprocess
+import tarfile
 import time
 
 import pytest
@@ -185,6 +189,35 @@ def test_a_source_that_refers_to_other_files_is_refused(tmp_path, refers, argume
         with pytest.raises(KvmhaError, match=f"refers to {refers}"):
             fill()
     assert {path.name for path in tmp_path.iterdir()} == here
+
+
+@pytest.mark.parametrize(
+    ("content", "words"),
+    [
+        (lzma.compress(b"disk"), "unpack it with unxz"),
+        (lzma.compress(b"disk", lzma.FORMAT_ALONE), "unpack it with unlzma"),
+        (gzip.compress(b"disk", mtime=0), "unpack it with gunzip"),
+        (bz2.compress(b"disk"), "unpack it with bunzip2"),
+        (tarfile.TarInfo("disk.raw").tobuf(), "unpack it with tar"),
+        (b"\n<!DOCTYPE html><title>Sign in</title>", "is a web page"),
+        (b"", "is empty"),
+    ],
+    ids=lambda it: it if isinstance(it, str) else "",
+)
+def test_a_source_that_is_no_disk_is_refused(tmp_path, content, words):
+    (source := tmp_path / "source.img").write_bytes(content)
+    with pytest.raises(KvmhaError, match=words):
+        make(tmp_path / "disk0.raw", source=str(source))
+    assert list(tmp_path.iterdir()) == [source]
+
+
+@pytest.mark.parametrize(
+    "head", [bytes(512), b"XFSB", b"LUKS\xba\xbe"], ids=["zeros", "xfs", "luks"]
+)
+def test_a_raw_disk_needs_no_partition_table(tmp_path, head):
+    (source := tmp_path / "source.img").write_bytes(head.ljust(MIB, b"\1"))
+    assert make(tmp_path / "disk0.raw", source=str(source))
+    assert (tmp_path / "disk0.raw").read_bytes()[:MIB] == source.read_bytes()
 
 
 def test_no_backing_file_is_opened_even_when_the_header_was_not_believed(tmp_path, monkeypatch):

@@ -18,7 +18,7 @@ from kvmha.operations.vm.importing import format_ovf, format_vmdk, format_vmx
 from kvmha.operations.vm.importing.format_vmdk import FLAT, Extent
 from kvmha.operations.vm.importing.machine import Machine, SourceDisk, outside
 from kvmha.operations.vm.importing.package import COPY_AGAIN, READING, Member, Package
-from kvmha.stack.vms.format_image import HEADER, Read, identify, is_whole_qcow2
+from kvmha.stack.vms.format_image import HEADER, Read, identify, is_whole_qcow2, require_disk
 from kvmha.stack.vms.images import Readable, measure
 
 _SMALL = 16 * MIB  # a preview verifies files up to this size
@@ -177,6 +177,7 @@ def _image(package: Package, member: Member) -> Image:
     if image.format == "qcow2":
         return Image(rounded_up(image.size), _readable("qcow2", member), (member,), is_whole_qcow2)
     if image.format == "raw" and member.name.lower().endswith((".raw", ".img")):
+        require_disk(head, member.name)
         return Image(rounded_up(image.size), _readable("raw", member))
     descriptor = format_vmdk.descriptor(member.read(0, MIB), member.name)
     _refuse(list(descriptor.obstacles))

@@ -1,0 +1,1 @@
+vms[0].disks: [{file: os.raw, size: 1GiB}]

@@ -1,0 +1,1 @@
+vms[0].disks[0].source: salt://images/os.img
