@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from pathlib import PurePosixPath
 
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.servers import HOST, Member, member_at
@@ -56,12 +55,13 @@ def fenced_from_within(spec: ClusterSpec) -> list[str]:
 
 def outside_storage(spec: ClusterSpec, vms: Sequence[Vm]) -> dict[str, list[str]]:
     """Return the disks and folders of ``vms`` that are on none of the pillar's storage."""
-    shared, names = list(_shared_directories(spec)), {vm.name for vm in vms}
+    shared = tuple(f"{path.rstrip('/')}/" for path in _shared_directories(spec))
+    names = {vm.name for vm in vms}
     outside: dict[str, list[str]] = {}
     for source in sources(spec):
         if source.simple or source.vm not in names or source.path.startswith(SAN_NAMES):
             continue
-        if not any(map(PurePosixPath(source.key).is_relative_to, shared)):
+        if not f"{source.key}/".startswith(shared):
             outside.setdefault(source.vm, []).append(source.path)
     return outside
 
