@@ -151,3 +151,6 @@ def test_a_real_master_records_user_job_and_outcome(salt, monkeypatch):
     assert killed["text"] == again["text"] == "stop_vm name=web1 confirm=web1"
     assert "is busy with" in refused["detail"] and "started by sudo_alice" in refused["detail"]
     assert ["ha-host3" in note for note in answer["notes"]] == [True]
+    jobs = [repr(payload.loads(it.read_bytes())) for it in salt.folder.rglob("jobs/*/*/.load.p")]
+    assert any("on_node.receive" in job and "'copies': {'ha-host" in job for job in jobs)
+    assert not [job for job in jobs if "on_node.receive" in job and "stop_vm" in job]
