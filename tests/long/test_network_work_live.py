@@ -104,6 +104,10 @@ def test_hosts_with_different_timeouts_cost_no_other_host(story, announced):
         story.lab.cut(node, peer)
     pause(60)
     story.lab.heal()
+    returned = time.monotonic()
     story.until(lambda: boots(story)[host] > before[host] + 1)
+    seconds = time.monotonic() - returned
+    print(f"# {host} was fenced {seconds:.0f} s after the network's return")
+    assert seconds < CONSENSUS / 1000
     recover(story)
     assert boots(story) == before | {host: before[host] + 2}

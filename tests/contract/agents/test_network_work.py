@@ -47,7 +47,7 @@ private() {
 }
 eventually() { until "$@" &> /dev/null; do /bin/sleep 0.1; done; }
 has() { corosync-cmapctl -g "$1" | grep -q "= $2$"; }
-export -f private eventually
+export -f private eventually has
 private
 mkdir -p bin run/kvmha
 ln -s /proc proc
@@ -143,6 +143,17 @@ def test_the_timeout_is_normal_while_a_wait_would_harm(tmp_path, cause, end, con
         echo 1 > run/kvmha/network-work; wait $service; show
     """
     assert states(tmp_path, steps, consensus=consensus) == [NORMAL, HELD, HELD, NORMAL]
+
+
+@pytest.mark.slow
+def test_nobody_waits_for_a_member_that_has_not_waited(tmp_path):
+    steps = """
+        ip link set one arp off; ip neighbour flush dev one
+        eventually nsenter --mount --ipc --net --target $peer bash -c 'has runtime.members.1.status left'
+        ip link set one arp on
+        eventually is_free; rounds 2; show
+    """
+    assert states(tmp_path, steps) == [NORMAL]
 
 
 @pytest.mark.slow

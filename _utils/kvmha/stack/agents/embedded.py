@@ -1741,7 +1741,7 @@ readonly long_timeout=$2 disks=("${@:3}")
 readonly NORMAL=totem.kvmha_normal # consensus=VALUE, without a value where corosync derives it
 readonly OLD_COUNTERS=runtime.totem.pg.mrp.srp. # of corosync 2
 readonly PATIENCE=3 # seconds for a read of a disk, as in sbd
-declare -A map readers
+declare -A map readers join_counts
 
 # -- corosync ------------------------------------------------------------------------------------
 
@@ -1756,9 +1756,9 @@ read_map() { # arguments of corosync-cmapctl; adds the keys to `map`
     done
 }
 
-read_timeouts() {
+read_corosync() {
     map=()
-    read_map totem. runtime.config.totem.consensus ${OLD_COUNTERS}orf_token_rx || return
+    read_map totem. runtime.{config.totem.consensus,members.} ${OLD_COUNTERS}orf_token_rx || return
     [[ ${map[runtime.config.totem.consensus]} ]]
 }
 
@@ -1781,6 +1781,20 @@ shorten() {
         call corosync-cmapctl -d totem.consensus || return
     fi
     if [[ ${map[$NORMAL]} ]]; then call corosync-cmapctl -d $NORMAL; fi
+}
+
+# A member that has left and joined in one step has stopped waiting before this host. DLM ends its
+# corosync at once, so its fencing is not yet pending when the next wait begins.
+member_has_merged() {
+    local now key
+    read_uptime
+    for key in "${!map[@]}"; do
+        if [[ $key != runtime.members.*.join_count ]]; then continue; fi
+        if [[ ${join_counts[$key]:-${map[$key]}} != "${map[$key]}" ]]; then merged=$now; fi
+        join_counts[$key]=''
+        if [[ ${map[${key%.*}.status]} == joined ]]; then join_counts[$key]=${map[$key]}; fi
+    done
+    [[ $merged ]] && ((now < merged + 60))
 }
 
 # Succeeds if the token has come by since the first call after `hold`, and corosync has sent no
@@ -1888,7 +1902,7 @@ if [[ $action != hold || ! $long_timeout =~ ^[1-9][0-9]*$ ]]; then
 fi
 lift_deadline
 while true; do
-    if ! read_timeouts; then
+    if ! read_corosync; then
         enter waiting "corosync does not respond"
     elif ! is_announced; then
         enter restoring "the announcement has ended"
@@ -1899,7 +1913,7 @@ while true; do
         else
             suspend "this host cannot read its SBD disks"
         fi
-    elif [[ $(fencing_is_pending) == yes ]]; then
+    elif member_has_merged || [[ $(fencing_is_pending) == yes ]]; then
         suspend "a host is being fenced, and nobody should wait for it"
     elif arm_guard; then
         enter holding "the consensus timeout is $long_timeout ms"
