@@ -22,6 +22,7 @@ _CHOICES = {
     "fence-agents": "`fencing.devices` with an agent `fence_...`",
     "gfs2": "a filesystem with `type: gfs2`",
     "https": "a health check over HTTPS",
+    "ping": "a health check over TCP or HTTP",
     "ipmi": "an IPMI fence agent",
     "iscsi": "`storage.iscsi`",
     "lvm": "`storage.volume_groups`",

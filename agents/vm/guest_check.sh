@@ -4,11 +4,15 @@ readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
 # seconds. One that has ended its guest agent has SHUTDOWN seconds instead.
 readonly BUSY_BYTES=$((64 << 20)) QUIET=60 SHUTDOWN=300
+# A guest is restarted RESTARTS times at most, until it has passed its checks for WELL seconds.
+readonly RESTARTS=2 WELL=600
+readonly UNREACHABLE=68 SILENT=75 # statuses of a check: see stack/vms/desired_monitor.py
 readonly failing=$markers.failing rebooted=$markers.rebooted had_agent=$markers.agent
+readonly restarted=$markers.restarted left_running=$run/left-running/$name
 readonly listener=$run/vms/.reboot-listener
 
-# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no or unknown, and
-# `complaint` to the last words of a check that has failed.
+# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no, unknown, or silent if
+# guest or network may be the cause. Sets `complaint` to the last words of a check that has failed.
 check_guest() {
     local now script output status
     passed=yes
@@ -16,15 +20,52 @@ check_guest() {
         read_uptime
         capture within $(($1 - now)) "$script"
         status=$?
-        if ((status == TIMED_OUT)) || has_not_run $status; then # as on a filesystem that fails
+        if ((status == TIMED_OUT)); then # as on a filesystem that fails
             passed=unknown complaint=${complaint:-"guest check: $script gives no response"}
             return
         elif ((status)); then
             output=${output##*$'\n'}
+            output=${output:-"$script has ended with status $status"}
             passed=no complaint="guest check: ${output//[^[:print:]]/?}"
+            if ((status == SILENT)); then passed=silent; fi
+            if ((status == UNREACHABLE)) || has_not_run $status; then passed=unknown; fi
             return
         fi
     done
+    note_pass
+}
+
+note_pass() { # starts no program, unless the guest has failed lately
+    local now count since
+    remove_files "$failing" "$left_running"
+    read -r count since 2> /dev/null < "$restarted" || return 0
+    read_uptime
+    if [[ ! $since ]]; then
+        write_file "$restarted" "$count $now"
+    elif ((now - since >= WELL)); then
+        remove_files "$restarted"
+    fi
+}
+
+# Tells the status and the watcher why a guest runs without passing its checks.
+leave_running() {
+    local last
+    enter excused "$*: not restarted"
+    read -r last 2> /dev/null < "$left_running"
+    if [[ $last != "$*" ]]; then write_file "$left_running" "$*"; fi
+}
+
+restart_unless_futile() { # with the reason $1
+    local count since
+    read -r count since 2> /dev/null < "$restarted"
+    if [[ $count && ! $since ]]; then
+        leave_running "$1, and a restart has not helped"
+    elif ((count >= RESTARTS)); then
+        leave_running "$1, and $count restarts have not helped for long"
+    else
+        write_file "$restarted" $((count + 1))
+        fail "$1"
+    fi
 }
 
 checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
@@ -33,7 +74,8 @@ checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
     cib_match "$MEMBERS/${VALUES}[@name='$UNCHECKED$resource'][@value > $time]"
 }
 
-# Waits until the uptime $1 for the checks to pass, while QEMU lives. Sets `complaint` if it fails.
+# Waits until the uptime $1 for the checks to pass, while QEMU lives and this host can ask the guest.
+# Sets `complaint` if it fails.
 await_guest() {
     local passed
     while check_guest "$1"; [[ $passed != yes ]]; do
@@ -45,6 +87,7 @@ await_guest() {
             enter unchecked "the guest's checks are suspended"
             return 0
         fi
+        if [[ $passed == unknown ]]; then return 1; fi
         enter booting "waiting for the guest to pass its checks"
         pause 1
         is_before "$1" || return
@@ -83,6 +126,22 @@ bytes_written() { # to disks and network; prints nothing if that is unknown
         if [[ $line =~ \.(wr|tx)\.bytes=([0-9]+)$ ]]; then ((sum += BASH_REMATCH[2])); fi
     done
     echo "$sum"
+}
+
+# Succeeds unless the guest has sent and written nothing for QUIET seconds, although its check has
+# pinged it on its own tap device. The time for a reboot begins with its last sign of life.
+shows_life() {
+    local now first busy mark written
+    written=$(bytes_written)
+    read_uptime
+    read -r first busy mark 2> /dev/null < "$failing"
+    if [[ ! $first || ${written:-$mark} != "$mark" ]]; then
+        write_file "$failing" "$now $now $written"
+    elif [[ $written ]] || libvirt uri > /dev/null; then
+        ((now - busy < QUIET))
+        return
+    fi
+    return 0
 }
 
 # Prints why a guest that fails its check may be rebooting, or nothing.
@@ -138,7 +197,7 @@ serial_log_is_stuck() {
     fi
 }
 
-# Prints why the guest is not restarted although its check has failed with the words $1, or nothing.
+# Prints a known cause outside the guest for a check that has failed with the words $1, or nothing.
 reason_to_wait() {
     if storage_has_stalled; then
         echo "its storage stalls"
@@ -150,12 +209,10 @@ reason_to_wait() {
         echo "its serial log may be unable to grow"
     elif [[ $here && $(checks_are_suspended) != no ]]; then
         echo "its checks are suspended, or the CIB cannot be read"
-    else
-        sign_of_reboot
     fi
 }
 
 forget_guest() {
     remove_files "$held" "$failing" "$rebooted" "$had_agent" "$markers.serial" \
-        "$run/serial-log-closed/$name"
+        "$run/serial-log-closed/$name" "$left_running"
 }

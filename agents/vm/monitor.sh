@@ -40,19 +40,23 @@ monitor_guest() {
     local passed complaint excuse
     watch_for_reboots
     check_guest $((deadline - 2))
-    if [[ $passed == yes ]]; then
-        remove_files "$failing"
-        return $OCF_SUCCESS
-    fi
+    if [[ $passed == yes ]]; then return $OCF_SUCCESS; fi
     find_qemu || return $OCF_NOT_RUNNING
     fail_if_halted
-    if [[ $passed == unknown ]]; then
-        excuse="QEMU lives"
+    excuse=$(reason_to_wait "$complaint")
+    if [[ $excuse ]]; then
+        remove_files "$left_running"
+        enter excused "$complaint, but $excuse: not restarted"
+    elif [[ $passed == unknown ]]; then
+        remove_files "$failing"
+        leave_running "$complaint"
+    elif [[ $passed == silent ]] && shows_life; then
+        leave_running "$complaint, which may be a fault of the network"
+    elif excuse=$(sign_of_reboot) && [[ $excuse ]]; then
+        enter excused "$complaint, but $excuse: not restarted"
     else
-        excuse=$(reason_to_wait "$complaint")
+        restart_unless_futile "$complaint"
     fi
-    if [[ ! $excuse ]]; then fail "$complaint"; fi
-    enter excused "$complaint, but $excuse: not restarted"
     return $OCF_SUCCESS
 }
 

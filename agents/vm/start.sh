@@ -45,6 +45,18 @@ create_domain() {
     capture within "$action_timeout" "${stock_starter[@]}" start
 }
 
+# A guest that runs has started, even if it fails its checks: the monitor decides about a restart.
+await_boot() { # sets `complaint` if the start has failed
+    local halt
+    if KVMHA_STARTING=$starting await_guest $((deadline - 5)); then
+        complaint=''
+    elif is_known_to_run || find_qemu; then
+        halt=$(fatal_halt)
+        if [[ ! $halt ]]; then leave_running "$complaint"; fi
+        complaint=$halt
+    fi
+}
+
 # No error is a hard one: a missing XML file may return.
 start() {
     local sickness output complaint from_cd
@@ -63,8 +75,8 @@ start() {
         0)
             if [[ $from_cd ]] && ! boot_from_cd "$from_cd"; then
                 complaint="QEMU did not take the boot order for the CD"
-            elif KVMHA_STARTING=$starting await_guest $((deadline - 2)); then
-                complaint=''
+            else
+                await_boot
             fi
             ;;
         # The marker stays: libvirt may still be at it.

@@ -47,7 +47,7 @@ def served(tls=None):
 @contextlib.contextmanager
 def listening(*, accept=True):
     """Listen on a free port; without ``accept`` the queue is full and nobody is answered."""
-    with socket.create_server(("127.0.0.1", 0), backlog=0) as server:
+    with socket.create_server(("127.0.0.1", 0), backlog=16 if accept else 0) as server:
         port = server.getsockname()[1]
         fillers = []
         for _ in range(0 if accept else 4):
@@ -169,7 +169,7 @@ def test_what_a_guest_wrote_before_its_start_does_not_end_that_start(asked, log,
 
 
 def test_missing_serial_log_is_named(asked, tmp_path):
-    assert asked(serial={}) == (1, f"{tmp_path}/web1/serial.log cannot be read")
+    assert asked(serial={}) == (68, f"{tmp_path}/web1/serial.log cannot be read")
 
 
 def test_port_that_listens_and_one_that_does_not(asked):
@@ -179,11 +179,42 @@ def test_port_that_listens_and_one_that_does_not(asked):
     assert asked(tcp={"host": "127.0.0.1", "port": port}) == (1, message)
 
 
+# Each connection is tried in a network namespace that has nothing but what $SETUP makes.
+ISOLATED = """timeout() {
+    command timeout 60 unshare --net sh -c "$SETUP"'\nexec "$@"' sh "${@:2}"
+}"""
+
+
+@pytest.mark.parametrize(
+    ("host", "setup"),
+    [
+        ("192.0.2.7", ""),
+        ("192.0.2.7", "ip link set lo up; ip route add blackhole 192.0.2.0/24"),
+        ("guest.invalid", ""),
+    ],
+    ids=["no route", "blackhole", "no name"],
+)
+@pytest.mark.parametrize("kind", ["tcp", "http", "https"])
+def test_a_guest_that_cannot_be_reached_has_not_failed(asked, host, setup, kind):
+    check = {"tcp": {"host": host, "port": 80}}
+    if kind != "tcp":
+        check = {"http": {"url": f"{kind}://{host}/"}}
+    code, output = asked(f"SETUP='{setup}'\n{ISOLATED}", **check)
+    assert code == 68 and output.startswith(f"this host cannot reach {host}: ")
+
+
+def test_another_check_still_fails_a_guest_that_cannot_be_reached(asked, log):
+    checks = {"tcp": {"host": "192.0.2.7", "port": 80}, "serial": {"max_age": "30s"}}
+    assert asked(ISOLATED, **checks)[0] == 68
+    os.utime(log, (0, 0))
+    assert asked(ISOLATED, **checks)[0] == 1
+
+
 def test_port_that_never_answers_costs_no_more_than_the_timeout(asked, tmp_path):
     recording = f'timeout() {{ echo $1 >> {tmp_path}/limits; command timeout "$@"; }}'
     with listening(accept=False) as port:
         code, output = asked(recording, tcp={"host": "127.0.0.1", "port": port}, timeout="2s")
-    assert code == 1 and "takes no connection" in output
+    assert code == 68 and output.endswith("cannot ping the guest on a tap device")
     assert (tmp_path / "limits").read_text().split() in (["2"], ["1"], ["2", "1"], ["1", "1"])
 
 
@@ -260,7 +291,8 @@ def test_an_agent_that_answers_once_libvirt_has_time_passes(asked):
 @pytest.mark.parametrize(
     ("is_killed", "ago", "status"), [(True, 290, 0), (True, 370, 1), (False, 45, 0), (False, 70, 1)]
 )
-def test_a_stall_excuses_the_guest_for_a_limited_time(asked, is_killed, ago, status):
+def test_a_stall_excuses_the_guest_for_a_limited_time(asked, log, is_killed, ago, status):
+    os.utime(log, (0, 0))
     with contextlib.suppress(KeyboardInterrupt), stalls.stalling("web1"):
         if is_killed:
             raise KeyboardInterrupt
@@ -275,7 +307,7 @@ def test_a_stall_excuses_ports_and_pages_but_ends_no_start(asked, monkeypatch):
         there = {"host": "127.0.0.1", "port": port}
         assert asked(tcp=there)[0] == asked(http={"url": f"http://127.0.0.1:{port}/"})[0] == 0
         monkeypatch.setenv("KVMHA_STARTING", "/dev/null")
-        assert asked(tcp=there)[0] == 1
+        assert asked(tcp=there)[0] == 75
 
 
 @pytest.mark.parametrize(("running", "status"), [("<devices/>", 0), ("org.qemu.guest_agent.0", 1)])

@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 from contextlib import ExitStack, contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import monitor_path, xml_path
+from kvmha.model.vms.monitor import Monitor, TcpProbe
 from kvmha.operations.vm.power import resume
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
@@ -33,6 +35,12 @@ CARD = """<commandline xmlns='http://libvirt.org/schemas/domain/qemu/1.0'><arg v
 <arg value='user,id=n,restrict=on,net=192.168.56.0/24,hostfwd=tcp:127.0.0.1:80-192.168.56.201:80'/>
 <arg value='-device'/><arg value='virtio-net-pci,netdev=n,mac=52:54:00:56:02:c9,addr=0x10'/>
 </commandline></domain>"""
+NETWORK = """mount -t sysfs sysfs /sys; ip tuntap add tap0 mode tap
+for bridge in br0 br1; do ip link add $bridge up type bridge; done
+ip address add 192.168.56.1/24 dev br0; ip link set tap0 master br1 up"""
+# A guest that neither writes nor sends, and tells nobody of its panic.
+IDLE = "module_blacklist=pvpanic rdinit=/bin/busybox -- sh -c "
+IDLE += '"/bin/busybox grep -v ^exec /init > /idle; . /idle; sleep 9999"'
 QUICKER = {"RETRY=30": "RETRY=1", "QUIET=60": "QUIET=2", "64 << 20": "2 << 20"}
 
 
@@ -192,6 +200,7 @@ def test_a_guest_that_reboots_is_given_its_reboot_timeout(host):
     assert not host.fails()
     host.check.write_text("#!/bin/sh\necho hung; exit 1")
     until(lambda: "hung" in host.fails())
+    (host.folder / f"vms/{VM}.restarted").unlink()  # this test leaves the restart out
 
     stop = '{"execute": "guest-exec", "arguments": {"path": "/bin/busybox", "arg": %s}}'
     host.virsh("qemu-agent-command", stop % '["sh", "-c", "sleep 1; kill -9 $PPID"]')
@@ -217,6 +226,29 @@ def test_a_failed_check_waits_while_the_guest_writes_much(host):
     assert not host.fails()
     time.sleep(2)
     assert "hung" in host.fails()
+
+
+@pytest.mark.slow
+def test_a_silent_port_restarts_a_guest_that_hangs_but_not_a_quiet_one(host):
+    """The route to the guest leads to another bridge than its own."""
+    card = "<interface type='ethernet'><mac address='52:54:00:56:02:c9'/><model type='virtio'/>"
+    card += "<target dev='tap0' managed='no'/><driver name='qemu'/></interface></devices>"
+    text = host.xml.read_text().replace(CARD, "</domain>").replace("</devices>", card)
+    host.xml.write_text(text.replace("</cmdline>", f" {IDLE}</cmdline>"))
+    host.run(["sh", "-ec", NETWORK])
+    assert not host.fails("start")
+    until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
+
+    vm = host.here.spec.vms[0]
+    port = Monitor(tcp=TcpProbe(host="192.168.56.201", port=80), timeout=1000)
+    host.check.write_text(desired_monitor.script(host.here.spec, replace(vm, monitor=port)))
+    for _ in range(4):  # each takes QUIET seconds or more
+        assert not host.fails()
+    assert "fault of the network" in (host.folder / "left-running" / VM).read_text()
+
+    host.virsh("inject-nmi")
+    until(lambda: "port 80 does not answer" in host.fails())
+    assert host.state().startswith("running")
 
 
 @pytest.mark.slow

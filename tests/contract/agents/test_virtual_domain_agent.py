@@ -155,14 +155,34 @@ def test_a_failed_start_gives_the_reason_of_libvirt_or_qemu(host):
     assert host.act("stop") == 0
 
 
+def test_a_failed_check_restarts_only_with_evidence_and_only_while_that_helps(host):
+    def act(action, status):
+        host.stand_in("check", f"echo no page; exit {status}")
+        return host.act(action, monitor_scripts=host.folder / "bin/check")
+
+    def reported():
+        return "".join(map(Path.read_text, host.folder.glob("run/left-running/*"))).strip()
+
+    assert (act("monitor", 68), reported()) == (0, "guest check: no page")
+    assert (act("monitor", 1), host.reason) == (1, "guest check: no page")
+    assert host.act("stop", shutdown_timeout=0) == 0 and not reported()
+    assert (act("start", 68), reported()) == (0, "guest check: no page")
+    assert act("monitor", 1) == 0 and reported().endswith("a restart has not helped")
+
+    assert (act("monitor", 0), reported(), act("monitor", 1)) == (0, "", 1)
+    assert act("monitor", 0) == act("monitor", 1) == 0
+    assert reported().endswith("2 restarts have not helped for long")
+    (host.folder / f"run/vms/{host.vm.name}.restarted").write_text("2 -600\n")
+    assert (act("monitor", 0), act("monitor", 1)) == (0, 1)
+
+
 @pytest.mark.slow
-def test_a_guest_that_fails_its_check_is_the_reason(host):
-    (check := host.folder / "check").write_text("#!/bin/sh\necho no route; exit 255\n")
-    check.chmod(0o755)
-    for action in ("monitor", "start"):
-        assert host.act(action, monitor_scripts=check, CRM_meta_timeout=30000) == 1
-        assert host.reason == "guest check: no route"
-        assert host.act("stop", shutdown_timeout=0) == 0
+def test_a_start_waits_for_a_guest_that_fails_its_check_and_then_succeeds(host):
+    host.stand_in("check", "echo no page; exit 1")
+    assert host.act("stop", shutdown_timeout=0) == 0
+    assert host.act("start", monitor_scripts=host.folder / "bin/check", CRM_meta_timeout=30000) == 0
+    assert host.runs and "[booting]" in (host.folder / "journal").read_text()
+    assert (host.folder / "run/left-running" / host.vm.name).read_text() == "guest check: no page\n"
 
 
 def test_a_stop_ends_a_hung_libvirt_only_if_that_may_still_start_the_vm(host):

@@ -98,7 +98,8 @@ class Host:
     """Facts from the kernel's tables and from /run.
 
     ``power_cuts`` are the VMs whose last stop here was forced, and ``failed_migrations`` those that
-    were stopped here after one; both with the time in epoch seconds.
+    were stopped here after one; both with the time in epoch seconds. ``failing_guests`` has the
+    reason for each VM that is left running although its guest check does not pass.
     """
 
     uptime: float = 0.0  # seconds
@@ -108,6 +109,7 @@ class Host:
     boot_wait: str = ""  # why they have not started since it booted
     power_cuts: Mapping[str, int] = field(default_factory=dict)
     failed_migrations: Mapping[str, int] = field(default_factory=dict)
+    failing_guests: Mapping[str, str] = field(default_factory=dict)
 
 
 @immutable

@@ -75,7 +75,7 @@ CHECKS = {
     "space": Check((storage.full,), (Aspect.FILESYSTEMS,)),
     "labels": Check((storage.labels,), (Aspect.LABELS,)),
     "vms": Check(
-        (vms.places,),
+        (vms.places, lambda _, status: guests.failing(status.snapshot)),
         (Aspect.CRM, Aspect.HYPERVISOR, Aspect.HOST, Aspect.SCHEDULE, Aspect.ADOPTION),
         (Aspect.TASKS, Aspect.MOVES, Aspect.CATALOGUES, Aspect.CONFIGURATION, Aspect.OVERRIDES),
     ),

@@ -21,14 +21,17 @@ from kvmha.observing.facts.aspects import (
     Aspect,
     Configuration,
     Crm,
+    Host,
     Hypervisor,
     Restarts,
     Storage,
 )
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import pinned
+from kvmha.stack.vms import failing_guests
 
-ANSWERS, UNCHECKED = "guest answers", "guest not checked"
+ANSWERS, UNCHECKED, FAILS = "guest answers", "guest not checked", "guest check fails"
+GUEST_CHECK_FAILED = "GUEST_CHECK_FAILED"
 _FEW, _MANY = 3, 10  # VMs
 # The aspects for a verdict.
 NEEDS = BASIC | {Aspect.CONFIGURATION, Aspect.STORAGE, Aspect.RESTARTS, Aspect.SERIAL}
@@ -42,18 +45,36 @@ def with_serial(spec: ClusterSpec) -> list[str]:
 def passes_monitor(snapshot: Snapshot, vm: str) -> bool:
     """Return True if Pacemaker checks the guest of ``vm``, and the last check passed.
 
-    A start ends only when the checks pass. Maintenance suspends them, and shows as unmanaged. A
-    monitor also passes while storage stalls, or the device for its check comes at the next start.
+    A start waits for the checks. Maintenance suspends them, and shows as unmanaged. A monitor also
+    passes while storage stalls, or the device for its check comes at the next start.
     """
     resource = snapshot.resource_of(vm)
     pending = (line for it in snapshot.each(Restarts).values() for line in it.pending.get(vm, ()))
     return (
         any(_is_monitored(snapshot.node(host), vm) for host in snapshot.active_on(resource))
+        and vm not in _failures(snapshot)
         and not snapshot.transition(resource)
         and not any(resource in crm.troubles for crm in snapshot.each(Crm).values())
         and not any(storage.unreachable for storage in snapshot.each(Storage).values())
         and not any(Change.from_text(line).at.element in ("channel", "serial") for line in pending)
     )
+
+
+def _failures(snapshot: Snapshot) -> dict[str, str]:
+    """Return the reason for each VM that is left running although its check does not pass."""
+    return {
+        vm: reason
+        for name, host in snapshot.each(Host).items()
+        for vm, reason in host.failing_guests.items()
+        if name in snapshot.hosts(vm)
+    }
+
+
+def failing(snapshot: Snapshot) -> Iterator[Problem]:
+    """Yield the VMs that are left running although their checks do not pass."""
+    for vm, reason in sorted(_failures(snapshot).items()):
+        text, hint = f"{vm} is left running ({reason})", failing_guests.HINT.format(vm=vm)
+        yield Problem("", text, hint, GUEST_CHECK_FAILED, snapshot.resource_of(vm))
 
 
 def _is_monitored(host: ObservedNode, vm: str) -> bool:
@@ -71,7 +92,9 @@ def _has_written(before: Snapshot, now: Snapshot, vm: str) -> bool:
 
 
 def verdict(spec: ClusterSpec, before: Snapshot, now: Snapshot, vm: str) -> str:
-    """Return ANSWERS or UNCHECKED, by two looks."""
+    """Return ANSWERS, FAILS or UNCHECKED, by two looks."""
+    if vm in _failures(now):
+        return FAILS
     wrote = vm in with_serial(spec) and _has_written(before, now, vm)
     return ANSWERS if wrote or passes_monitor(now, vm) else UNCHECKED
 
@@ -115,6 +138,8 @@ def state(snapshot: Snapshot, vm: str, serial: str) -> str:
         return f"{'failed' if has_failed else 'running'}, by Pacemaker"
     if not hosts or hosts == snapshot.paused(vm):
         return "paused" if hosts else ""
+    if vm in _failures(snapshot):
+        return f"running, {FAILS}"
     return f"running, {ANSWERS if passes_monitor(snapshot, vm) else serial or UNCHECKED}"
 
 

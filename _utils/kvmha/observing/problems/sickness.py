@@ -12,6 +12,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.checks import needs_of, problems
+from kvmha.observing.problems.guests import GUEST_CHECK_FAILED
 from kvmha.observing.problems.status import combined
 from kvmha.stack.resources.retries import GIVEN_UP
 from kvmha.stack.vms.tasks.record import busy, is_blocking
@@ -56,7 +57,8 @@ def harmed(
     def hosts(resource: str) -> set[str]:
         return {*snapshot.active_on(resource), *snapshot.hosts(snapshot.vm_of(resource))}
 
-    there = (it for it in of_vms(spec, snapshot) if not hosts(it.resource).isdisjoint(nodes))
+    unwell = (it for it in of_vms(spec, snapshot) if it.code != GUEST_CHECK_FAILED)  # it migrates
+    there = (it for it in unwell if not hosts(it.resource).isdisjoint(nodes))
     lasting = [problem for problem in there if not later or problem.code in _LASTING]
     return [*blocking_tasks(map(snapshot.node, nodes)), *lasting]
 

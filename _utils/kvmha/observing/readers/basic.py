@@ -25,6 +25,7 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.live_cib import query
 from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.vms import failing_guests
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.paused import by_io_error
 from kvmha.stack.vms.usage.usage import cpu_time, measure
@@ -98,6 +99,7 @@ def host(_look: Look) -> Host:
         boot_wait=boot.reason(),
         power_cuts=power_cuts(),
         failed_migrations=failed_migrations(),
+        failing_guests=failing_guests.reasons(),
     )
 
 

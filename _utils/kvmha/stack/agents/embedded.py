@@ -1166,6 +1166,7 @@ SOURCES["VirtualDomain"] = r"""#!/bin/bash
 #  * A VM that has lost its storage is powered off at once.
 #  * A guest that an I/O error has paused is resumed. One that has panicked, or that KVM has halted,
 #    fails its monitor. One that reboots is given time.
+#  * A failed guest check restarts the VM only with evidence from the guest, and only if that helps.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
 #  * A migration that fails leaves the VM running, unless it must leave its host.
 #  * On request, a VM boots once from its CD.
@@ -1908,7 +1909,9 @@ readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
 """
 
-SOURCES["prelude.sh"] = r"""# -- The prelude of all agents -------------------------------------------------------------------
+SOURCES[
+    "prelude.sh"
+] = r"""# -- The prelude of all agents -------------------------------------------------------------------
 # Every program runs through `call`, `within` or `capture`, and so has a deadline. A question to a
 # program prints yes, no or unknown. Durations follow the uptime, because the clock may jump.
 # bash 4.4 writes here-strings and here-documents to /tmp, which may be full: none is used.
@@ -2175,7 +2178,9 @@ start_trace() { # into the file that the distribution's agents use
 if is_true "${OCF_TRACE_RA:-$OCF_RESKEY_trace_ra}"; then start_trace; fi
 """
 
-SOURCES["stock.sh"] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
+SOURCES[
+    "stock.sh"
+] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
 
 readonly FATAL_EVERYWHERE=6 # Pacemaker would stop the resource on all hosts
 
@@ -2205,7 +2210,9 @@ end_as_stock() { # its status. It gives its own exit reason.
 }
 """
 
-SOURCES["storage/disks.sh"] = r"""# -- The disks of this host ----------------------------------------------------------------------
+SOURCES[
+    "storage/disks.sh"
+] = r"""# -- The disks of this host ----------------------------------------------------------------------
 
 # Sets `answers` of $1 by the last run of a check: good, bad, none while it waits, or unknown if it
 # could not run. Begins the next run unless that one still waits. A check has no deadline: nothing
@@ -2390,7 +2397,9 @@ reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
 }
 """
 
-SOURCES["storage/takeover.sh"] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
+SOURCES[
+    "storage/takeover.sh"
+] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
 
 declare -A needs # by VM on this host: its storage
 staying=()       # by node ID: the other hosts that are not shutting down
@@ -2590,7 +2599,9 @@ take_turn() {
 }
 """
 
-SOURCES["uplink/devices.sh"] = r"""# -- This host -----------------------------------------------------------------------------------
+SOURCES[
+    "uplink/devices.sh"
+] = r"""# -- This host -----------------------------------------------------------------------------------
 
 # The rank of a device is the highest of those below it, so a container's veth hides no dead card.
 # Without a link it is one less.
@@ -2724,7 +2735,9 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
 }
 """
 
-SOURCES["uplink/taps.sh"] = r"""# -- The guests' taps ----------------------------------------------------------------------------
+SOURCES[
+    "uplink/taps.sh"
+] = r"""# -- The guests' taps ----------------------------------------------------------------------------
 # A bridge that NetworkManager or wicked has rebuilt has its uplink, but not the taps.
 
 is_attached() { # tap; it is in a bridge, and up
@@ -2795,7 +2808,9 @@ examine_taps() {
 }
 """
 
-SOURCES["vm/cdrom.sh"] = r"""# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
+SOURCES[
+    "vm/cdrom.sh"
+] = r"""# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
 
 readonly cd_request=$folder/.boot-cd cd_drive=/machine/peripheral/ua-cdrom
 
@@ -2839,7 +2854,9 @@ boot_from_cd() {
 }
 """
 
-SOURCES["vm/firmware.sh"] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
+SOURCES[
+    "vm/firmware.sh"
+] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
 # The domain XML names the variable store in the VM's folder. libvirt's path for the TPM is a link
 # into it. State that is found on this host goes to found/, where a start takes what the VM lacks.
 # The programs here have no deadlines of their own, since half a move is worse than a late one. They
@@ -3135,17 +3152,23 @@ prepare_state() {
 }
 """
 
-SOURCES["vm/guest_check.sh"] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
+SOURCES[
+    "vm/guest_check.sh"
+] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
 
 readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
 # seconds. One that has ended its guest agent has SHUTDOWN seconds instead.
 readonly BUSY_BYTES=$((64 << 20)) QUIET=60 SHUTDOWN=300
+# A guest is restarted RESTARTS times at most, until it has passed its checks for WELL seconds.
+readonly RESTARTS=2 WELL=600
+readonly UNREACHABLE=68 SILENT=75 # statuses of a check: see stack/vms/desired_monitor.py
 readonly failing=$markers.failing rebooted=$markers.rebooted had_agent=$markers.agent
+readonly restarted=$markers.restarted left_running=$run/left-running/$name
 readonly listener=$run/vms/.reboot-listener
 
-# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no or unknown, and
-# `complaint` to the last words of a check that has failed.
+# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no, unknown, or silent if
+# guest or network may be the cause. Sets `complaint` to the last words of a check that has failed.
 check_guest() {
     local now script output status
     passed=yes
@@ -3153,15 +3176,52 @@ check_guest() {
         read_uptime
         capture within $(($1 - now)) "$script"
         status=$?
-        if ((status == TIMED_OUT)) || has_not_run $status; then # as on a filesystem that fails
+        if ((status == TIMED_OUT)); then # as on a filesystem that fails
             passed=unknown complaint=${complaint:-"guest check: $script gives no response"}
             return
         elif ((status)); then
             output=${output##*$'\n'}
+            output=${output:-"$script has ended with status $status"}
             passed=no complaint="guest check: ${output//[^[:print:]]/?}"
+            if ((status == SILENT)); then passed=silent; fi
+            if ((status == UNREACHABLE)) || has_not_run $status; then passed=unknown; fi
             return
         fi
     done
+    note_pass
+}
+
+note_pass() { # starts no program, unless the guest has failed lately
+    local now count since
+    remove_files "$failing" "$left_running"
+    read -r count since 2> /dev/null < "$restarted" || return 0
+    read_uptime
+    if [[ ! $since ]]; then
+        write_file "$restarted" "$count $now"
+    elif ((now - since >= WELL)); then
+        remove_files "$restarted"
+    fi
+}
+
+# Tells the status and the watcher why a guest runs without passing its checks.
+leave_running() {
+    local last
+    enter excused "$*: not restarted"
+    read -r last 2> /dev/null < "$left_running"
+    if [[ $last != "$*" ]]; then write_file "$left_running" "$*"; fi
+}
+
+restart_unless_futile() { # with the reason $1
+    local count since
+    read -r count since 2> /dev/null < "$restarted"
+    if [[ $count && ! $since ]]; then
+        leave_running "$1, and a restart has not helped"
+    elif ((count >= RESTARTS)); then
+        leave_running "$1, and $count restarts have not helped for long"
+    else
+        write_file "$restarted" $((count + 1))
+        fail "$1"
+    fi
 }
 
 checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
@@ -3170,7 +3230,8 @@ checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
     cib_match "$MEMBERS/${VALUES}[@name='$UNCHECKED$resource'][@value > $time]"
 }
 
-# Waits until the uptime $1 for the checks to pass, while QEMU lives. Sets `complaint` if it fails.
+# Waits until the uptime $1 for the checks to pass, while QEMU lives and this host can ask the guest.
+# Sets `complaint` if it fails.
 await_guest() {
     local passed
     while check_guest "$1"; [[ $passed != yes ]]; do
@@ -3182,6 +3243,7 @@ await_guest() {
             enter unchecked "the guest's checks are suspended"
             return 0
         fi
+        if [[ $passed == unknown ]]; then return 1; fi
         enter booting "waiting for the guest to pass its checks"
         pause 1
         is_before "$1" || return
@@ -3220,6 +3282,22 @@ bytes_written() { # to disks and network; prints nothing if that is unknown
         if [[ $line =~ \.(wr|tx)\.bytes=([0-9]+)$ ]]; then ((sum += BASH_REMATCH[2])); fi
     done
     echo "$sum"
+}
+
+# Succeeds unless the guest has sent and written nothing for QUIET seconds, although its check has
+# pinged it on its own tap device. The time for a reboot begins with its last sign of life.
+shows_life() {
+    local now first busy mark written
+    written=$(bytes_written)
+    read_uptime
+    read -r first busy mark 2> /dev/null < "$failing"
+    if [[ ! $first || ${written:-$mark} != "$mark" ]]; then
+        write_file "$failing" "$now $now $written"
+    elif [[ $written ]] || libvirt uri > /dev/null; then
+        ((now - busy < QUIET))
+        return
+    fi
+    return 0
 }
 
 # Prints why a guest that fails its check may be rebooting, or nothing.
@@ -3275,7 +3353,7 @@ serial_log_is_stuck() {
     fi
 }
 
-# Prints why the guest is not restarted although its check has failed with the words $1, or nothing.
+# Prints a known cause outside the guest for a check that has failed with the words $1, or nothing.
 reason_to_wait() {
     if storage_has_stalled; then
         echo "its storage stalls"
@@ -3287,18 +3365,18 @@ reason_to_wait() {
         echo "its serial log may be unable to grow"
     elif [[ $here && $(checks_are_suspended) != no ]]; then
         echo "its checks are suspended, or the CIB cannot be read"
-    else
-        sign_of_reboot
     fi
 }
 
 forget_guest() {
     remove_files "$held" "$failing" "$rebooted" "$had_agent" "$markers.serial" \
-        "$run/serial-log-closed/$name"
+        "$run/serial-log-closed/$name" "$left_running"
 }
 """
 
-SOURCES["vm/halted.sh"] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
+SOURCES[
+    "vm/halted.sh"
+] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
 
@@ -3368,7 +3446,9 @@ resume_on_arrival() {
 }
 """
 
-SOURCES["vm/libvirt.sh"] = r"""# -- libvirt -------------------------------------------------------------------------------------
+SOURCES[
+    "vm/libvirt.sh"
+] = r"""# -- libvirt -------------------------------------------------------------------------------------
 
 readonly uri=${OCF_RESKEY_hypervisor:-qemu:///system} libvirt_run=/run/libvirt/qemu
 readonly status_file=$libvirt_run/$name.xml # libvirt replaces it at each change of state
@@ -3427,7 +3507,9 @@ cause_in() {
 }
 """
 
-SOURCES["vm/migration.sh"] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
+SOURCES[
+    "vm/migration.sh"
+] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
 # Phases: migrating, perhaps aborting, and then arrived, restarting or failed.
 
 # In seconds:
@@ -3753,7 +3835,9 @@ migrate_from() {
 }
 """
 
-SOURCES["vm/monitor.sh"] = r"""# -- monitor -------------------------------------------------------------------------------------
+SOURCES[
+    "vm/monitor.sh"
+] = r"""# -- monitor -------------------------------------------------------------------------------------
 # While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
 
 # Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
@@ -3795,19 +3879,23 @@ monitor_guest() {
     local passed complaint excuse
     watch_for_reboots
     check_guest $((deadline - 2))
-    if [[ $passed == yes ]]; then
-        remove_files "$failing"
-        return $OCF_SUCCESS
-    fi
+    if [[ $passed == yes ]]; then return $OCF_SUCCESS; fi
     find_qemu || return $OCF_NOT_RUNNING
     fail_if_halted
-    if [[ $passed == unknown ]]; then
-        excuse="QEMU lives"
+    excuse=$(reason_to_wait "$complaint")
+    if [[ $excuse ]]; then
+        remove_files "$left_running"
+        enter excused "$complaint, but $excuse: not restarted"
+    elif [[ $passed == unknown ]]; then
+        remove_files "$failing"
+        leave_running "$complaint"
+    elif [[ $passed == silent ]] && shows_life; then
+        leave_running "$complaint, which may be a fault of the network"
+    elif excuse=$(sign_of_reboot) && [[ $excuse ]]; then
+        enter excused "$complaint, but $excuse: not restarted"
     else
-        excuse=$(reason_to_wait "$complaint")
+        restart_unless_futile "$complaint"
     fi
-    if [[ ! $excuse ]]; then fail "$complaint"; fi
-    enter excused "$complaint, but $excuse: not restarted"
     return $OCF_SUCCESS
 }
 
@@ -3844,7 +3932,9 @@ monitor() {
 }
 """
 
-SOURCES["vm/placement.sh"] = r"""# -- Pins, and where Pacemaker places the VM -----------------------------------------------------
+SOURCES[
+    "vm/placement.sh"
+] = r"""# -- Pins, and where Pacemaker places the VM -----------------------------------------------------
 
 readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # Parts of XPaths.
@@ -3995,7 +4085,9 @@ starts_elsewhere() { # in the plan $1
 }
 """
 
-SOURCES["vm/qemu.sh"] = r"""# -- QEMU's process ------------------------------------------------------------------------------
+SOURCES[
+    "vm/qemu.sh"
+] = r"""# -- QEMU's process ------------------------------------------------------------------------------
 # Only builtins look for it, so the answer does not depend on the system disk or on libvirt.
 
 pids=() # of the VM's processes that this action has seen
@@ -4058,7 +4150,9 @@ open_files() { # of the processes $@; prints nothing if they are unknown
 }
 """
 
-SOURCES["vm/recovery.sh"] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
+SOURCES[
+    "vm/recovery.sh"
+] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
 # With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
 # `recover` outlives migrate_to, and ends the block by having Pacemaker probe the VM.
 # Phases: pinned or searching; perhaps waiting or blocked; then unblocking and recovered.
@@ -4262,7 +4356,9 @@ recover() { # the reason, if there is no marker
 }
 """
 
-SOURCES["vm/start.sh"] = r"""# -- start ---------------------------------------------------------------------------------------
+SOURCES[
+    "vm/start.sh"
+] = r"""# -- start ---------------------------------------------------------------------------------------
 
 # Completes `forward` in stack/vms/leases/lockspace.py, if its host has died between two renames.
 complete_lockspace_move() {
@@ -4309,6 +4405,18 @@ create_domain() {
     capture within "$action_timeout" "${stock_starter[@]}" start
 }
 
+# A guest that runs has started, even if it fails its checks: the monitor decides about a restart.
+await_boot() { # sets `complaint` if the start has failed
+    local halt
+    if KVMHA_STARTING=$starting await_guest $((deadline - 5)); then
+        complaint=''
+    elif is_known_to_run || find_qemu; then
+        halt=$(fatal_halt)
+        if [[ ! $halt ]]; then leave_running "$complaint"; fi
+        complaint=$halt
+    fi
+}
+
 # No error is a hard one: a missing XML file may return.
 start() {
     local sickness output complaint from_cd
@@ -4327,8 +4435,8 @@ start() {
         0)
             if [[ $from_cd ]] && ! boot_from_cd "$from_cd"; then
                 complaint="QEMU did not take the boot order for the CD"
-            elif KVMHA_STARTING=$starting await_guest $((deadline - 2)); then
-                complaint=''
+            else
+                await_boot
             fi
             ;;
         # The marker stays: libvirt may still be at it.
@@ -4345,7 +4453,9 @@ start() {
 }
 """
 
-SOURCES["vm/stock.sh"] = r"""# -- The stock agent's part ----------------------------------------------------------------------
+SOURCES[
+    "vm/stock.sh"
+] = r"""# -- The stock agent's part ----------------------------------------------------------------------
 # It migrates, and does the work of parameters such as `snapshot`.
 
 readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
@@ -4408,7 +4518,9 @@ use_local_config() {
 }
 """
 
-SOURCES["vm/stop.sh"] = r"""# -- stop ----------------------------------------------------------------------------------------
+SOURCES[
+    "vm/stop.sh"
+] = r"""# -- stop ----------------------------------------------------------------------------------------
 # A stop that fails gets the host fenced. It fails only if the VM could still write to its disks.
 
 grace=$((action_timeout > 120 ? action_timeout - 60 : action_timeout / 2))
@@ -4526,7 +4638,9 @@ stop() {
 }
 """
 
-SOURCES["vm/storage.sh"] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
+SOURCES[
+    "vm/storage.sh"
+] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
 
 needs_storage() { [[ " $OCF_RESKEY_storage " == *" $1 "* ]]; }
 
@@ -4563,7 +4677,9 @@ locks_may_stall() {
 } 2> /dev/null
 """
 
-SOURCES["watching.sh"] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
+SOURCES[
+    "watching.sh"
+] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
 # Each sets `dir` to its folder.
 
 declare -A phases # by subject; kept between monitors

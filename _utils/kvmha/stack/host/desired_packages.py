@@ -36,6 +36,7 @@ def features(spec: ClusterSpec) -> tuple[str, ...]:
         "exporter": spec.monitoring.exporter,
         "gfs2": "gfs2" in used,
         "https": any(vm.monitor.http.has_tls for vm in spec.vms if vm.monitor and vm.monitor.http),
+        "ping": any(vm.monitor.tcp or vm.monitor.http for vm in spec.vms if vm.monitor),
         "iscsi": bool(spec.storage.iscsi.targets),
         "iscsi-pool": "iscsi" in pools,
         "logical-pool": "logical" in pools,

@@ -1,8 +1,8 @@
 """The program that asks a guest whether it works, which VirtualDomain runs at every monitor.
 
 One file for each VM, whole in itself, beside its domain XML: it reaches all nodes at once, and
-only HTTPS needs a package on them. It is bash, because each fork counts where hosts are busy:
-a serial line costs one program, a port two.
+only HTTPS and ping need a package on them. It is bash, because each fork counts where hosts are
+busy: a serial line costs one program, a port two. ``agents/vm/guest_check.sh`` reads its status.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ _RECOVERY_SECONDS = 30  # for a guest after a stall, and for libvirt after its s
 _HEAD = """\
 #!/bin/bash
 # Asks the guest of {vm} whether it works: ends with 0 if it does, else it says what does not.
+# 1: the guest has failed. 75: the network is silent. 68, 126: this host cannot ask.
 # Written by kvmha, which writes over changes; run by VirtualDomain as its monitor_scripts.
 export LC_ALL=C
 run=${{KVMHA_RUN:-/run/kvmha}}
@@ -46,8 +47,7 @@ serial() {  # file, seconds
     local date clock written last_date last_written last_look vm=${1%/*}
     local memory=$run/vms/${vm##*/}.serial
     lacks /serial.log && return
-    why="$1 cannot be read"
-    [[ -e $1 ]] || return
+    [[ -e $1 ]] || { doubt="68 $1 cannot be read"; return 0; }
     date=$(stat --format=%Y "$1" 2> /dev/null) || { is_unknown=1; return 1; }
     why="silent on its serial line since its first start"
     [[ -s $1 ]] || return
@@ -68,20 +68,47 @@ serial() {  # file, seconds
 }
 """,
     "tcp": r"""
-tcp() {  # host, port
-    why="$1 port $2 takes no connection"
-    within bash -c 'exec 3<> "/dev/tcp/$0/$1"' "$1" "$2" 2> /dev/null
+tcp() {  # host, port. Only a refusal fails; after any other error, the further checks decide.
+    local error status
+    error=$(within bash -c 'exec 3<> "/dev/tcp/$0/$1"' "$1" "$2" 2>&1) && return
+    status=$? error=${error%%$'\n'*}
+    note_status $status
+    case $status:${error##*: } in
+        12[5-7]:* | *:'Connection refused') why="$1 port $2 takes no connection"; return 1 ;;
+        124:* | *:'No route to host' | *:'Connection timed out')
+            doubt="75 $1 port $2 does not answer" address=$1 ;;
+        *) doubt="68 this host cannot reach $1: ${error##*: }" ;;
+    esac
+}
+
+# A guest that lives answers ARP on its own tap device, whatever the network and its firewall do.
+# The agent sees that in the guest's counters. Fails if nothing could be sent.
+provoke() {  # domain
+    local rest status=1 pattern="<target dev='([^']+)'(.*)"
+    read -rd '' rest 2> /dev/null < "/run/libvirt/qemu/$1.xml"
+    while [[ $rest =~ $pattern ]]; do
+        rest=${BASH_REMATCH[2]}
+        [[ -e /sys/class/net/${BASH_REMATCH[1]}/tun_flags ]] || continue
+        timeout 3 ping -c 1 -W 1 -I "${BASH_REMATCH[1]}" -4 "$address" &> /dev/null
+        case $? in
+            0 | 1) status=0 ;;
+            2) # an address of IPv6
+                timeout 3 ping -c 1 -W 1 -I "${BASH_REMATCH[1]}" ff02::1 &> /dev/null
+                if (($? < 2)); then status=0; fi
+                ;;
+        esac
+    done
+    return $status
 }
 """,
     "http": r"""
 http() {  # host, port, path, text
     local answer
-    why="http://$1:$2$3 does not answer"
     answer=$(within bash -c 'exec 3<> "/dev/tcp/$0/$1" || exit
         printf "GET %s HTTP/1.0\r\nHost: %s\r\nConnection: close\r\n\r\n" "$2" "$0" >&3
         head --bytes=65536 <&3 | tr --delete "\0"' "$1" "$2" "$3" 2> /dev/null)
     note_status $?
-    [[ $answer == HTTP/* ]] || return
+    [[ $answer == HTTP/* ]] || { no_page "$1" "$2" "http://$1:$2$3 does not answer"; return; }
     why="http://$1:$2$3 answers ${answer%%[$'\r\n']*}"
     [[ $answer =~ ^HTTP/[0-9.]+\ [123] ]] || return
     why="http://$1:$2$3 answers without $4"
@@ -89,7 +116,7 @@ http() {  # host, port, path, text
 }
 """,
     "https": r"""
-https() {  # URL, text. Any certificate passes: a restart of the guest would not renew it.
+https() {  # URL, text, host, port. Any certificate passes: a restart would not renew it.
     local answer status
     answer=$(
         within curl --disable --silent --insecure --noproxy '*' --globoff --http1.1 --include \
@@ -98,9 +125,8 @@ https() {  # URL, text. Any certificate passes: a restart of the guest would not
     )
     status=$?
     note_status $status
-    why="$1 does not respond"
-    if ((status == 35)); then why="$1 fails the TLS handshake"; fi
-    [[ $answer == HTTP/* ]] || return
+    if ((status == 35)); then why="$1 fails the TLS handshake"; return 1; fi
+    [[ $answer == HTTP/* ]] || { no_page "$3" "$4" "$1 does not respond"; return; }
     why="$1 answers ${answer%%[$'\r\n']*}"
     [[ $answer =~ ^HTTP/[0-9.]+\ [123] ]] || return
     why="$1 answers without $2"
@@ -108,6 +134,14 @@ https() {  # URL, text. Any certificate passes: a restart of the guest would not
 }
 """,
 }
+_NO_PAGE = """
+no_page() {  # host, port, complaint: it counts only if the port can be reached
+    doubt=''
+    if [[ ! $is_unknown ]] && tcp "$1" "$2" && [[ $doubt ]]; then return 0; fi
+    why=$3
+    return 1
+}
+"""
 _LACKS = """
 lacks() {{  # device: one that was added while the VM runs is checked from its next start
     local running=/run/libvirt/qemu/{vm}.xml
@@ -150,18 +184,26 @@ unasked() {{  # the way to the agent is through libvirt, which is away, busy or 
 }}
 """
 _TAIL = """
-until is_unknown=''; checks; do
-    read_uptime
-    if ((now >= end)); then
-        status=1
-        if [[ $is_unknown ]]; then status=126 why="this host cannot run the check"; fi
-        if [[ ! $KVMHA_STARTING ]] && {excuses}; then status=0; fi
-        echo "$why"
-        exit $status
+while is_unknown='' doubt='' status=1; do
+    if checks; then
+        [[ $doubt ]] || exit 0
+        status=${{doubt%% *}} why=${{doubt#* }}
     fi
+    read_uptime
+    ((now < end)) || break
     sleep 1
 done
+if [[ $is_unknown ]]; then status=126 why="this host cannot run the check"; fi
+if [[ ! $KVMHA_STARTING ]]; then
+    if {excuses}; then status=0; fi{provocation}
+fi
+echo "$why"
+exit "$status"
 """
+_PROVOCATION = """
+    if ((status == 75)) && ! provoke {vm}; then
+        status=68 why+=", and this host cannot ping the guest on a tap device"
+    fi"""
 
 
 def script(spec: ClusterSpec, vm: Vm) -> str:
@@ -178,16 +220,20 @@ def script(spec: ClusterSpec, vm: Vm) -> str:
     seconds = whole_seconds(vm.monitor.timeout)
     used = [call[0] for call in calls]
     silence = whole_seconds(vm.monitor.serial.max_age) if vm.monitor.serial else 0
-    has_agent = vm.monitor.guest_agent
+    has_agent, has_port = vm.monitor.guest_agent, bool(vm.monitor.tcp or vm.monitor.http)
     return "".join(
         [
             _HEAD.format(vm=vm.name, timeout=seconds, checks=checks),
             *([] if used == ["serial"] else [_WITHIN]),
             *([_LACKS.format(vm=vm.name)] if {"agent", "serial"} & set(used) else []),
-            *(_FUNCTIONS[name] for name in used),
+            *(_FUNCTIONS[name] for name in dict.fromkeys([*used, *(["tcp"] if has_port else [])])),
+            *([_NO_PAGE] if vm.monitor.http else []),
             _STALLED.format(vm=vm.name, recovery=_RECOVERY_SECONDS + silence),
             *([_UNASKED.format(vm=vm.name, recovery=_RECOVERY_SECONDS)] if has_agent else []),
-            _TAIL.format(excuses="{ stalled || unasked; }" if has_agent else "stalled"),
+            _TAIL.format(
+                excuses="stalled || unasked" if has_agent else "stalled",
+                provocation=_PROVOCATION.format(vm=vm.name) if has_port else "",
+            ),
         ]
     )
 
@@ -210,11 +256,12 @@ def _calls(spec: ClusterSpec, vm: Vm, monitor: Monitor) -> Iterator[list[str]]:
         yield ["agent", vm.name]
     if monitor.tcp:
         yield ["tcp", monitor.tcp.host, str(monitor.tcp.port)]
-    if monitor.http and monitor.http.has_tls:
-        yield ["https", monitor.http.url, monitor.http.expect]
-    elif monitor.http and (place := place_of(monitor.http.url)):
+    if monitor.http and (place := place_of(monitor.http.url)):
         host, port, path_there = place
-        yield ["http", host, str(port), path_there, monitor.http.expect]
+        if monitor.http.has_tls:
+            yield ["https", monitor.http.url, monitor.http.expect, host, str(port)]
+        else:
+            yield ["http", host, str(port), path_there, monitor.http.expect]
     if monitor.serial:  # last, since the agent may excuse its failure
         age = whole_seconds(monitor.serial.max_age)
         yield ["serial", f"{spec.folder_of(vm)}/serial.log", str(age)]

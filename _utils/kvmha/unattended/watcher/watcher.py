@@ -36,7 +36,7 @@ from kvmha.stack.notifications.state_file import STATE, read_state
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 from kvmha.unattended import poweroff_request
-from kvmha.unattended.watcher import backups, boot, pauses, space, uplinks
+from kvmha.unattended.watcher import backups, boot, guest_checks, pauses, space, uplinks
 from kvmha.unattended.watcher.care import Care
 from kvmha.unattended.watcher.delivery import Courier
 from kvmha.unattended.watcher.host import Host
@@ -58,6 +58,7 @@ SOURCES: tuple[Source, ...] = (
     backups.of_directory,
     backups.of_histories,
     boot.conditions,
+    guest_checks.conditions,
     pauses.conditions,
     space.conditions,
     uplinks.conditions,

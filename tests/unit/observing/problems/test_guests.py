@@ -6,7 +6,7 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.observing.problems import gates, guests
+from kvmha.observing.problems import gates, guests, sickness
 from kvmha.observing.problems.checks import status
 from kvmha.observing.readers import cib
 from kvmha.stack.host import host
@@ -20,6 +20,7 @@ MONITOR = {"vms[0].heartbeat": "cpu", "vms[0].monitor": {"guest_agent": True}}
     ("answer", "state"),
     [
         ({}, "running, guest answers"),
+        ({"failing_guests": {"web1": "guest check: no page"}}, "running, guest check fails"),
         ({"monitored": []}, "running, guest not checked"),
         ({"troubles": {"vm-web1": ["unmanaged"]}}, "running, guest not checked"),
         ({"troubles": {"vm-web1": ["failed"]}}, "running, guest not checked"),
@@ -44,6 +45,16 @@ def test_a_guest_answers_only_while_its_monitor_passes(example, changed, healthy
     healthy["ha-host1"] |= {"monitored": ["web1"]} | answer
     (vm,) = status(spec, snapshot_from(spec, healthy, 30.0)).vms
     assert vm.state == state
+
+
+def test_a_guest_left_running_is_a_problem_but_may_leave_its_host(example, changed, healthy):
+    spec = load(changed(example("lab"), MONITOR))
+    healthy["ha-host1"] |= {"failing_guests": {"web1": "guest check: no page"}}
+    snapshot = snapshot_from(spec, healthy, 30.0)
+    (problem,) = sickness.of_vms(spec, snapshot)
+    assert problem.text().startswith("web1 is left running (guest check: no page)")
+    assert "GUEST_CHECK_FAILED" in status(spec, snapshot).problem_codes
+    assert not sickness.harmed(spec, snapshot, ["ha-host1"])
 
 
 def test_a_monitor_counts_once_it_is_deployed(example, changed, monkeypatch):

@@ -1,0 +1,16 @@
+"""The guests that the resource agent leaves running although their checks do not pass."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.stack.agents.state import RUN
+
+HINT = "repair the cause, or run: salt-run kvmha.restart_vm {vm}"
+
+
+def reasons(root: Path = Path("/")) -> dict[str, str]:
+    """Return the reason for each such VM on this host."""
+    paths = sorted(files.below(root, f"{RUN}/left-running").glob("[!.]*"))
+    return {path.name: text for path in paths if (text := (files.read(path) or "").strip())}
