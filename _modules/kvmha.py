@@ -36,7 +36,7 @@ from kvmha.stack.pillar.document import PLANNED, refuse_other_forms
 from kvmha.stack.storage import dlm
 from kvmha.stack.storage.platform import tolerated
 from kvmha.stack.vms.firmware import desired as firmware
-from kvmha.stack.vms.libvirt import daemons
+from kvmha.stack.vms.libvirt import daemons, outside_guests
 
 __grains__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -271,8 +271,9 @@ def services_apply(spec: dict[str, Any] | None = None, expect: str | None = None
     """Enable corosync, Pacemaker and libvirt, and start the cluster on this node.
 
     Includes sbd and corosync-qdevice if the pillar uses them. Never stops the cluster. Keeps
-    systemd from starting ``dlm``, ``libvirt-guests`` and, with volume groups, lvmlockd, because
-    Pacemaker takes over. Creates a link if DLM would not find Pacemaker's library (Debian 13).
+    systemd from starting ``dlm`` and, with volume groups, lvmlockd, because Pacemaker takes over.
+    Masks ``libvirt-guests``, unless the host has VMs outside the cluster: then it is started.
+    Creates a link if DLM would not find Pacemaker's library (Debian 13).
     Installs the services that wait for network and SAN after a boot, and fails while they wait.
 
     CLI Example:
@@ -393,5 +394,5 @@ def _units(runner: Runner, cluster: ClusterSpec) -> list[Unit]:
         *(Unit(name, running=True) for name in daemons.sockets(runner, cluster, __grains__)),
         Unit("dlm", enabled=False),
         *(Unit(name, enabled=False) for name in lvm_units),
-        Unit("libvirt-guests", masked=True),
+        outside_guests.unit(cluster),
     ]

@@ -92,6 +92,8 @@ def test_the_first_deployment_leaves_the_guests_running(story):
     day_two.run(story, "deploy")
     assert listed.count("no obstacles") == 3 and f"old3: shut off on {SECOND}, 4MiB" in listed
     assert [guest(story, vm).status().boot for vm in MACS] == boots
+    shown = first.run("systemctl show libvirt-guests --property=ActiveState,Before").stdout
+    assert "ActiveState=active" in shown and "pacemaker.service" in shown
 
 
 def test_a_running_guest_is_adopted_with_its_backing_chain(story):
@@ -132,6 +134,7 @@ def test_the_running_guests_get_disk_leases(story):
     with day_two.edited(story) as pillar:
         pillar["libvirt"] = {"locking": "virtlockd"}
     day_two.run(story, "deploy")
+    assert story.succeeds(FIRST, "systemctl is-enabled libvirt-guests | grep -x masked")
     leases = f"test $(ls /srv/vmstore/.virtlockd | wc -l) = {len(story.spec['vms'])}"
     story.until(lambda: story.succeeds(FIRST, leases))
     assert [it.count("BlockingIOError") for it in story.everywhere(TAKE_LEASES).values()] == [3, 3]

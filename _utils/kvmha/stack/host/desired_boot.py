@@ -72,12 +72,18 @@ Options={MOUNT_OPTIONS}
 WantedBy=local-fs.target multi-user.target
 """
 _HELD = f"# Managed by kvmha. See: systemctl status kvmha-boot\n[Unit]\nAssertPathExists=!{HOLD}\n"
+_GUESTS = """\
+# Managed by kvmha. At a shutdown, the cluster moves its own VMs away first.
+[Unit]
+Before=pacemaker.service
+"""
 
 FILES = {
     PROGRAM: SCRIPT,
     f"/etc/systemd/system/{MOUNT}": _MOUNT,
     "/etc/systemd/system/kvmha-boot.service": _BOOT,
     "/etc/systemd/system/kvmha-san.service": _SAN,
+    "/etc/systemd/system/libvirt-guests.service.d/kvmha-boot.conf": _GUESTS,
     "/etc/systemd/system/sbd.service.d/kvmha-boot.conf": _HELD,
     "/etc/systemd/system/corosync.service.d/kvmha-boot.conf": _HELD,
 }

@@ -20,13 +20,14 @@ UNIT_FOLDER = "/etc/systemd/system"
 class Unit:
     """What should be true of one unit: a service, unless its name has another suffix.
 
-    ``enabled`` None leaves that alone; ``masked`` keeps anything from starting it.
+    ``enabled`` None leaves that alone; ``masked`` keeps anything from starting it, False undoes
+    that, and None leaves it alone.
     """
 
     name: str
     enabled: bool | None = True
     running: bool = False
-    masked: bool = False
+    masked: bool | None = None
 
 
 def plan(runner: Runner, units: Sequence[Unit]) -> Plan:
@@ -46,7 +47,7 @@ def apply(runner: Runner, todo: Plan) -> None:
 
     Starting waits for the units (systemd's own time limits apply).
     """
-    for verb in ("mask", "disable", "enable", "start"):
+    for verb in ("mask", "unmask", "disable", "enable", "start"):
         names = [_unit(change) for change in todo.changes if change.new == verb]
         if not names:
             continue
@@ -110,6 +111,8 @@ def _changes(unit: Unit, state: tuple[str, str, str]) -> list[Change]:
     changes = []
     if unit.masked:
         return [_change(unit, "mask", file)] if load == "loaded" else []
+    if unit.masked is False and load == "masked":
+        changes.append(_change(unit, "unmask", file))
     if unit.enabled is False:
         if exists and file in ("enabled", "enabled-runtime"):
             changes.append(_change(unit, "disable", file))

@@ -20,6 +20,7 @@ from kvmha.stack.host import host, kernel, packages, services
 from kvmha.stack.host.services import Unit
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import marks
+from kvmha.stack.vms.libvirt import outside_guests
 
 # --- programs ----------------------------------------------------------------------------------
 
@@ -160,6 +161,23 @@ def test_units_of_a_fresh_node_are_grouped_by_verb_and_masked_first():
         ["enable", "sbd", "pacemaker"],
         ["start", "pacemaker", "libvirtd.socket"],
     ]
+
+
+@pytest.mark.parametrize(
+    ("defined", "state", "verbs"),
+    [
+        ("old1", ("loaded", "active", "enabled"), []),
+        ("old1", ("masked", "inactive", "masked"), ["unmask", "enable", "start"]),
+        ("web1", ("loaded", "active", "enabled"), ["mask"]),
+    ],
+)
+def test_guests_outside_the_cluster_keep_their_shutdown(example, tmp_path, defined, state, verbs):
+    (tmp_path / "etc/libvirt/qemu").mkdir(parents=True)
+    (tmp_path / f"etc/libvirt/qemu/{defined}.xml").touch()
+    runner = Systemctl(**{"libvirt-guests": state})
+    unit = outside_guests.unit(load(example("lab")), tmp_path)
+    services.apply(runner, services.plan(runner, [unit]))
+    assert [words[0] for words in runner.asked] == verbs
 
 
 def test_unit_that_keeps_another_from_starting_is_named():
