@@ -201,8 +201,8 @@ def rotate_key(
     Repeat the command to resume an interrupted run.
 
     :param str confirm: The cluster's name. Required to make changes.
-    :param bool live: Switch to the key now, without downtime (corosync 3.1). In rare cases
-        corosync loses a node during the switch, and that node is fenced. Default: False.
+    :param bool live: Switch to the key now (corosync 3.1). Refused while VMs run, because the
+        switch can get a host fenced. Default: False.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param allow: Highest permitted disruption. It does not replace ``confirm``.

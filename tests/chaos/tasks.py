@@ -212,7 +212,7 @@ def patch(story: Story, chance: Random) -> Task:
 
 
 def key(story: Story, _chance: Random) -> Task:
-    """Not ``live``: that may cost a host, as its preview says."""
+    """Not ``live``: that is refused while VMs run."""
     run(story, f"rotate_key {confirm(story)}")
     return _STOP
 

@@ -20,11 +20,16 @@ def first(story, command: str) -> str:
     return story.nodes[0].run(command).stdout.strip()
 
 
+@pytest.mark.disrupts(vms=["*"])
 def test_the_key_is_rotated_though_the_run_is_killed(story):
     key, ring = first(story, KEY), first(story, RING)
+    vms = ",".join(vm["name"] for vm in story.spec["vms"])
+    assert "VMs are running" in run(story, f"rotate_key live=True {confirm(story)}", 1)
+    run(story, f"stop_vm {vms} force=True confirm={vms}")
     kill_at(story, "writing corosync's key", "kvmha.rotate_key", "live=True", confirm(story))
     run(story, f"rotate_key live=True {confirm(story)}")
     assert first(story, KEY) != key and first(story, RING) == ring
+    run(story, f"start_vm {vms}")
     assert "Nothing to change" in run(story, "plan")
 
 

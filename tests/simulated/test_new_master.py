@@ -72,6 +72,7 @@ def test_the_key_is_not_replaced_and_the_hint_fetches_it(site_with, command, key
 
 def test_a_copy_from_between_two_rotations_does_not_bring_its_key_back(site_with):
     site = site_with()
+    assert site.type("stop_vm web1,db1 confirm=web1,db1").status == 0
     assert site.type("rotate_key live=True confirm=alpha").status == 0
     copy = site.world().records()
     assert site.type("rotate_key live=True confirm=alpha").status == 0

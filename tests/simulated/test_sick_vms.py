@@ -34,7 +34,7 @@ JOBS = {
 }
 # These wait for no other VM, and name none.
 COMMANDS = [
-    "rotate_key live=True confirm=alpha",
+    "rotate_key confirm=alpha",
     "backup",
     "move_vm db1 to=ha-host1",
     "restart_vm db1 confirm=db1",

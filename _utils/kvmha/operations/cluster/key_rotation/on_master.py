@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.printable import some
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import Step, Work, run
 from kvmha.jobs.salt_adapter.master import Master
@@ -25,10 +26,7 @@ from kvmha.stack.services import desired_restarts
 
 # Each node drops the old key when its own message comes back, without waiting for the others
 # (message_handler_req_exec_cfg_reconfig_crypto in cfg.c). See ADR 35.
-_RISK = (
-    "in rare cases corosync loses a node in the switch; that host is then fenced, and its VMs "
-    "restart"
-)
+_RISK = "corosync may lose a node in the switch, and that host is then fenced"
 _LOST = "{} was reset during the switch, and has the new key; for its VMs: salt-run kvmha.history"
 
 
@@ -102,6 +100,8 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
     if SWITCH not in (it.address for it in begun.changes):  # else a node may be waiting for it
         yield from job.problems("quorate")
         yield from (f"{node} is out of service" for node in job.snapshot.out_of_service)
+        if live:
+            yield from _running_vms(job)
     else:  # each member must end the switch
         yield from job.snapshot.unknown(Aspect.MEMBERSHIP)
     for change in begun.changes:
@@ -109,6 +109,13 @@ def _objections(job: Job, begun: Plan, *, live: bool) -> Iterator[str]:
             yield f"deploy this first: {change.text()}"
     if live and not all(job.ask_each(nodes, on_node.can_switch).values()):
         yield "this corosync version loads a new key only at startup (hint: omit live=True)"
+
+
+def _running_vms(job: Job) -> Iterator[str]:
+    yield from job.snapshot.unknown(Aspect.HYPERVISOR)
+    if vms := list(job.snapshot.places):
+        hint = f"omit live=True, and then run {desired_restarts.COMMAND}"
+        yield f"{_RISK}, but VMs are running: {some(vms, 10)} (hint: {hint})"
 
 
 def _switch(job: Job) -> list[str]:
