@@ -239,9 +239,9 @@ def test_a_silent_port_restarts_a_guest_that_hangs_but_not_a_quiet_one(host):
     assert not host.fails("start")
     until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
 
-    vm = host.here.spec.vms[0]
+    vm = host.here.cluster.vms[0]
     port = Monitor(tcp=TcpProbe(host="192.168.56.201", port=80), timeout=1000)
-    host.check.write_text(desired_monitor.script(host.here.spec, replace(vm, monitor=port)))
+    host.check.write_text(desired_monitor.script(host.here.cluster, replace(vm, monitor=port)))
     for _ in range(4):  # each takes QUIET seconds or more
         assert not host.fails()
     assert "fault of the network" in (host.folder / "left-running" / VM).read_text()
