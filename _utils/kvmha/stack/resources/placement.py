@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import combinations
+from typing import NamedTuple
 
 from kvmha.core.names import vm_resource
 from kvmha.model.cib import CibNode, Constraint
@@ -12,18 +14,35 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.placement import Company
 from kvmha.model.vms import Vm
 from kvmha.stack.pacemaker.cib.document import ByMemory, Former
+from kvmha.stack.pacemaker.cib.read import number
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.parts import values
 
 # Above resource-stickiness and every preference, so that a wish is fulfilled as soon as the hosts
 # allow; below INFINITY, so that a VM whose wish cannot be fulfilled runs all the same.
 WISH = 1000
-FAMILIES = ("colocation-together-", "colocation-apart-")
+FAMILIES = ("colocation-together-", "colocation-apart-", "colocation-tier-")
 # Pacemaker gives memory first to the resources with the highest score on their current host, but
 # places the partner of a colocated VM before that VM. This puts all other running VMs before both.
 _FIRM = "990"
+# A VM that a move would restart stays: its wishes share a score that, with a preference, is below
+# its stickiness. That is below ``_FIRM``.
+_STAY, _WEAK_WISHES = "900", 700
 _STICKINESS = "resource-stickiness"
 _MIB, _GIB = 1 << 20, 1 << 30
+
+
+class Pair(NamedTuple):
+    """``vm`` should follow or avoid ``other``, by a rule ``together``, ``apart`` or ``tier``."""
+
+    why: str
+    vm: str
+    other: str
+
+    @property
+    def movable(self) -> tuple[str, ...]:
+        """The VMs that Pacemaker moves for it: ``other`` leaves a host that its follower shuns."""
+        return (self.vm, self.other) if self.why == "together" else (self.vm,)
 
 
 def is_measured(spec: ClusterSpec) -> bool:
@@ -70,9 +89,20 @@ def by_memory(spec: ClusterSpec, own: Iterable[Constraint]) -> ByMemory | None:
 
 def former(spec: ClusterSpec, wanted: ByMemory | None) -> Iterator[Former]:
     """Yield the stickiness of the VMs that no longer need it."""
+    staying = stickiness(spec)
     for name in (vm.resource for vm in spec.vms):
         if wanted is None or name not in wanted.stickiness:
             yield Former(name, "meta_attributes", _STICKINESS, _FIRM)
+        if name not in staying:
+            yield Former(name, "meta_attributes", _STICKINESS, _STAY)
+
+
+def stickiness(spec: ClusterSpec) -> dict[str, str]:
+    """Return the stickiness that keeps a VM from restarting for a wish, by its resource."""
+    defaults = (it.values.get(_STICKINESS, 0) for it in spec.cib.rsc_defaults)
+    if any(number(str(default)) >= int(_STAY) for default in defaults):
+        return {}
+    return {vm_resource(vm): _STAY for vm in _pulls(spec)}
 
 
 def _is_declared(spec: ClusterSpec) -> bool:
@@ -118,19 +148,51 @@ def utilization(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
 
 
 def constraints(spec: ClusterSpec) -> Iterator[Constraint]:
-    """Yield what keeps VMs together and apart."""
-    for company in spec.placement.together:
-        vms = _known(spec, company)
-        for other in vms[1:]:
-            yield colocation("together", other, vms[0], "INFINITY" if company.strict else str(WISH))
-    for company in spec.placement.apart:
-        yield from apart("apart", _known(spec, company), strict=company.strict)
+    """Yield the colocations that keep VMs together and apart, and spread the tiers."""
+    pulls = _pulls(spec)
+    for pair, is_strict in _pairs(spec):
+        rivals = max(pulls[vm] for vm in pair.movable)
+        weight = max(_WEAK_WISHES // rivals, 1) if rivals else WISH
+        sign = "" if pair.why == "together" else "-"
+        yield colocation(*pair, f"{sign}{'INFINITY' if is_strict else weight}")
 
 
-def apart(why: str, vms: tuple[str, ...], *, strict: bool) -> Iterator[Constraint]:
-    """Yield what keeps each two of ``vms`` on different hosts."""
-    for first, other in combinations(vms, 2):
-        yield colocation(why, other, first, "-INFINITY" if strict else str(-WISH))
+def wishes(spec: ClusterSpec) -> list[Pair]:
+    """Return the pairs of the rules without ``strict``."""
+    return [pair for pair, is_strict in _pairs(spec) if not is_strict]
+
+
+def _pairs(spec: ClusterSpec) -> Iterator[tuple[Pair, bool]]:
+    """Yield the pairs of all rules, each with its ``strict``.
+
+    In a wish, the VM that follows or gives way is one that can migrate, if there is one.
+    """
+    rules = [("together", _known(spec, it), it.strict) for it in spec.placement.together]
+    rules += [("apart", _known(spec, it), it.strict) for it in spec.placement.apart]
+    for tier in spec.tiers:
+        if tier.spread or tier.strict:
+            rules.append(("tier", tuple(vm.name for vm in spec.members_of(tier.name)), tier.strict))
+    fixed = _restarted_by_a_move(spec)
+    for why, names, is_strict in rules:
+        vms = names if is_strict else sorted(names, key=lambda name: name not in fixed)
+        for first, vm in combinations(vms, 2):
+            if why != "together" or first == vms[0]:
+                yield Pair(why, vm, first), is_strict
+
+
+def _restarted_by_a_move(spec: ClusterSpec) -> set[str]:
+    """Return the VMs that cannot migrate, and those that would take such a VM along."""
+    found = {vm.name for vm in spec.vms if not spec.migrates(vm)}
+    groups = [{*_known(spec, it)} for it in spec.placement.together if it.strict]
+    while more := {vm for group in groups if group & found for vm in group - found}:
+        found |= more
+    return found
+
+
+def _pulls(spec: ClusterSpec) -> Counter[str]:
+    """Count the wishes that could move each VM for which that is a restart."""
+    fixed = _restarted_by_a_move(spec)
+    return Counter(vm for wish in wishes(spec) for vm in wish.movable if vm in fixed)
 
 
 def colocation(why: str, vm: str, other: str, score: str) -> Constraint:

@@ -7,7 +7,7 @@ from collections import Counter
 from kvmha.model.cib.resources import Resource
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
-from kvmha.stack.resources import placement, tiers
+from kvmha.stack.resources import placement
 from kvmha.stack.resources.agents.retry import AGENT
 from kvmha.stack.resources.parts import clone, op, values
 from kvmha.stack.resources.storage_watch import watched
@@ -26,7 +26,7 @@ def leavers(spec: ClusterSpec) -> dict[str, bool]:
     """Return for each VM's resource whether it can leave a host without moving other VMs."""
     users = Counter(name for vm in spec.vms for name in _single_mounts(spec, vm))
     vms = {vm.resource: vm for vm in spec.vms}
-    rules = (*placement.constraints(spec), *tiers.constraints(spec))
+    rules = placement.constraints(spec)
     tied = {name for it in rules if it.rsc in vms for name in (it.rsc, it.with_rsc)}
     return {
         name: name not in tied and all(users[mount] == 1 for mount in _single_mounts(spec, vm))

@@ -56,8 +56,9 @@ def shorthand(
         _add(resources, constraints, lvm.activation(spec, for_vms=True))
         resources += storage_watch.resources(spec)
         constraints += storage_watch.mount_constraints(spec)
+        stickiness = placement.stickiness(spec)
         for vm in spec.vms:
-            resources.append(vms.primitive(spec, vm))
+            resources.append(vms.primitive(spec, vm, stickiness.get(vm.resource)))
             constraints += vms.constraints(spec, vm)
         if spec.moves:
             constraints += [vms.keep_in_place(), vms.avoid_sick_hosts()]

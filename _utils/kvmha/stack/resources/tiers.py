@@ -17,9 +17,8 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.tiers import Tier, Vip, circle
 from kvmha.model.vms import Vm
 from kvmha.stack.resources.parts import after, op, values
-from kvmha.stack.resources.placement import apart
 
-FAMILIES = ("colocation-tier-", "order-tier-")
+FAMILIES = ("order-tier-",)
 
 
 def resources(spec: ClusterSpec) -> list[Resource]:
@@ -33,11 +32,9 @@ def resources(spec: ClusterSpec) -> list[Resource]:
 
 
 def constraints(spec: ClusterSpec) -> Iterator[Constraint]:
-    """Yield how members are spread, what they start after, and where addresses are."""
+    """Yield what members start after, and where addresses are."""
     for tier in spec.tiers:
         members = spec.members_of(tier.name)
-        if tier.spread or tier.strict:
-            yield from apart("tier", tuple(vm.name for vm in members), strict=tier.strict)
         base = spec.members_of(tier.after) if tier.after else []
         if base and members and not circle(tier, spec.tiers):
             yield from _orders(tier, base, members)

@@ -54,7 +54,7 @@ def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
     return {name: given for name, given in ours.items() if name not in named}
 
 
-def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
+def primitive(spec: ClusterSpec, vm: Vm, stickiness: str | None = None) -> Resource:
     """Return the resource of ``vm``.
 
     The agent's utilization is off: it would write into the CIB at every monitor. A stop that
@@ -91,6 +91,7 @@ def primitive(spec: ClusterSpec, vm: Vm) -> Resource:
                 "allow-migrate": "true" if spec.migrates(vm) else "false",
                 **({"target-role": "Stopped"} if vm.stopped else {}),
                 **({} if vm.priority is None else {"priority": str(vm.priority)}),
+                **({"resource-stickiness": stickiness} if stickiness else {}),
             }
         ),
         utilization=values(placement.utilization(spec, vm)),

@@ -89,6 +89,13 @@ def test_vms_that_are_kept_apart(pillar, bridge, strict):
     assert moves(marked(text, C)) == {}
 
 
+def test_a_vm_that_stays_despite_its_wishes_leaves_for_an_uplink_and_does_not_return(pillar):
+    vms = vm("one", A, migrate=False), vm("two", B, migrate=False)
+    text = deployed(pillar(*vms, placement={"apart": [{"vms": ["one", "two"]}]}))
+    assert moves(lost := marked(text, B, C)) == {"two": ("move", A)}
+    assert moves(played(Runner(), lost).replace(f'name="{LINKED}"', 'name="healed"')) == {}
+
+
 def test_vms_that_need_a_host_each_do_not_swap(pillar):
     apart = {"apart": [{"vms": ["one", "two", "three"], "strict": True}]}
     text = deployed(pillar(vm("one", A), vm("two", B), vm("three", C), placement=apart))
