@@ -27,6 +27,7 @@ _DATA = {
     *("cmap", "params", "meta", "slots", "hidden", "linked", "maps", "regions", "failed_units"),
     "pids",
     "sick_hosts",
+    *("failing_guests", "last_actions"),
 }
 _TYPES = {Mapping: "mapping", list | tuple: "list", str: "text", bool: "boolean"}
 _TYPES |= {int | float: "number", type(None): "null"}

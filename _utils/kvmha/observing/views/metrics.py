@@ -13,6 +13,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
 from kvmha.observing.views.format_prometheus import Metric, Sample
 from kvmha.observing.views.usage_metrics import usage_metrics
 from kvmha.stack.fencing import failover_result
@@ -152,7 +153,7 @@ def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
             for flag in ("standby", "maintenance", "pending", "unclean")
         ),
     )
-    here = [vm.name for vm in spec.vms if observed.node in _hosts(pacemaker, vm.resource)]
+    here = [vm.name for vm in spec.vms if _runs_here(observed, pacemaker, vm)]
     yield _gauge("kvmha_vms", "VMs that Pacemaker runs on this node.", len(here))
     yield Metric(
         "kvmha_vm_active",
@@ -171,13 +172,13 @@ def _pacemaker(spec: ClusterSpec, observed: Observed) -> Iterator[Metric]:
     yield _gauge("kvmha_fencing_failures", "Failed actions in the fencing history.", failed)
 
 
-def _hosts(pacemaker: ClusterState, resource: str) -> list[str]:
-    return [
-        node
+def _runs_here(observed: Observed, pacemaker: ClusterState, vm: Vm) -> bool:
+    """Pacemaker lists a VM as stopped while it awaits a probe: then its QEMU counts."""
+    return any(
+        observed.node in status["nodes"] if status["active"] else vm.name in observed.usage
         for status in pacemaker["resources"]
-        if status["id"] == resource and status["active"]
-        for node in status["nodes"]
-    ]
+        if status["id"] == vm.resource
+    )
 
 
 def _fenced(history: list[dict[str, str]]) -> Iterator[tuple[str, float]]:

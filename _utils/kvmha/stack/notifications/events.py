@@ -62,6 +62,7 @@ class Memory:
     had_quorum: bool = False
     hosts: dict[str, str] | None = None  # where each VM was last recorded as running, if at all
     causes: dict[str, str] = field(default_factory=dict)  # of each VM's next start
+    unseen: dict[str, float] = field(default_factory=dict)  # since when a VM awaits its probe
 
     def see(self, look: Look) -> list[Event]:
         """Return what is new in ``look``, and remember it; nothing until a DC is elected."""

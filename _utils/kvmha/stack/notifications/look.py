@@ -90,6 +90,7 @@ class Look:
     shortages: Mapping[str, str] = field(default_factory=dict)  # why a VM has no memory
     is_in_maintenance_mode: bool = False
     damaged: Mapping[str, Collection[str]] = field(default_factory=dict)  # filesystem -> hosts
+    last_actions: Mapping[str, Mapping[str, str]] = field(default_factory=dict)  # VM -> host -> it
 
     @property
     def is_settled(self) -> bool:
@@ -149,6 +150,7 @@ class Look:
             timestamp(status["oldest_action"]) or 0.0,
             is_in_maintenance_mode=bool(status["options"].get("maintenance_mode")),
             damaged=_reported(reports, _DAMAGED),
+            last_actions={vm: status["last_actions"].get(it["id"], {}) for vm, it in vms.items()},
         )
 
 

@@ -49,6 +49,7 @@ class ClusterState(TypedDict):
     disabled: list[str]  # resources with the target role Stopped
     stopped: list[str]  # those, and the VMs that a restart keeps stopped
     leaving: list[str]  # nodes that shut down
+    last_actions: dict[str, dict[str, str]]  # see ``_last_actions``
     oldest_action: str  # the time of the first that Pacemaker remembers, if any
 
 
@@ -67,6 +68,7 @@ NOT_RUNNING: ClusterState = {
     "stopped": [],
     "disabled": [],
     "leaving": [],
+    "last_actions": {},
     "oldest_action": "",
 }
 
@@ -121,6 +123,7 @@ def parse(xml: str) -> ClusterState:
         "stopped": _stopped(root),
         "disabled": _disabled(root),
         "leaving": [node.get("name") for node in root.iterfind("nodes/node[@shutdown='true']")],
+        "last_actions": _last_actions(root),
         "oldest_action": _oldest_action(root),
     }
 
@@ -143,6 +146,20 @@ def _stopped(root: Any) -> list[str]:
 def _disabled(root: Any) -> list[str]:
     roles = root.iterfind("resources//resource[@target_role]")
     return sorted({it.get("id") for it in roles if it.get("target_role").lower() == "stopped"})
+
+
+def _last_actions(root: Any) -> dict[str, dict[str, str]]:
+    """Return resource -> node -> the last action that has ended there, except recurring monitors.
+
+    A refresh deletes them until the next ``probe``. crm_mon omits a probe that has found nothing.
+    """
+    actions: dict[str, dict[str, str]] = {}
+    path = "node_history/node/*/operation_history[@call >= 0][@task != 'monitor']"
+    for action in sorted(root.xpath(path), key=lambda it: number(it.get("call"))):
+        history = action.getparent()
+        nodes = actions.setdefault(history.get("id"), {})
+        nodes[history.getparent().get("name")] = action.get("task")
+    return actions
 
 
 def _oldest_action(root: Any) -> str:

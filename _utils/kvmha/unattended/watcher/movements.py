@@ -3,10 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from kvmha.stack.history.entry import MOVED, STARTED, STOPPED
 from kvmha.stack.notifications.events import VM_FAILED, Event, Memory
 from kvmha.stack.notifications.look import Look
+
+_PROBE_SECONDS = 180.0  # after these, the probe has run, and has found nothing
+
+
+def with_unseen(look: Look, memory: Memory) -> Look:
+    """Return ``look`` with the VMs running that Pacemaker has only lost sight of.
+
+    It lists a VM as stopped from a refresh until the next probe, and while the cluster services of
+    its host are stopped under an unmanaged VM.
+    """
+    before, memory.unseen, hosts = memory.unseen, {}, {}
+    for name, host in (memory.hosts or {}).items():
+        vm = look.vms.get(name)
+        if not (vm and host) or name in look.places or vm.is_changing:
+            continue
+        if host in (*look.unclean, *memory.away) or host in look.last_actions.get(name, ()):
+            continue
+        if host in look.online:
+            memory.unseen[name] = before.get(name, look.time)
+            if look.time < memory.unseen[name] + _PROBE_SECONDS:
+                hosts[name] = host
+        elif not vm.is_managed:
+            hosts[name] = host
+    return replace(
+        look,
+        places={**look.places, **{name: (host,) for name, host in hosts.items()}},
+        vms={**look.vms, **{it: replace(look.vms[it], hosts=(hosts[it],)) for it in hosts}},
+    )
 
 
 def movements(look: Look, memory: Memory) -> list[Event]:
@@ -23,7 +52,8 @@ def movements(look: Look, memory: Memory) -> list[Event]:
         new = look.running.get(name, old if name in look.places or vm.is_changing else "")
         memory.hosts[name] = new
         is_back = name in look.running and name in memory.causes and new not in memory.away
-        if (new != old or is_back) and not is_first:
+        has_restarted = is_back and not _was_found(look, name, new)
+        if (new != old or has_restarted) and not is_first:
             events.append(_change(look, name, old, new, memory.causes.get(name, "")))
         if is_back or vm.is_stopped:
             memory.causes.pop(name, None)
@@ -42,9 +72,15 @@ def _failures(look: Look, memory: Memory) -> Iterator[Event]:
             yield Event(VM_FAILED, text, subjects=(it.name,))
 
 
+def _was_found(look: Look, name: str, host: str) -> bool:
+    return look.last_actions.get(name, {}).get(host) == "probe"
+
+
 def _change(look: Look, name: str, old: str, new: str, cause: str) -> Event:
     if not new:
         kind, text = STOPPED, f"has stopped on {old}"
+    elif not old and _was_found(look, name, new):
+        kind, text, cause = STARTED, f"was found running on {new}", ""
     elif cause or not old:
         kind, text = STARTED, f"has started on {new}"
     else:

@@ -41,7 +41,7 @@ from kvmha.unattended.watcher.care import Care
 from kvmha.unattended.watcher.delivery import Courier
 from kvmha.unattended.watcher.host import Host
 from kvmha.unattended.watcher.keeper import Keeper
-from kvmha.unattended.watcher.movements import movements
+from kvmha.unattended.watcher.movements import movements, with_unseen
 
 log = logging.getLogger(__name__)
 
@@ -146,7 +146,8 @@ class Watcher:
             self._saved = due
 
     def _look(self, settings: Settings, status: ClusterState, reports: str) -> None:
-        look, found = Look.of(self._clock(), status, reports), self._ask(status)
+        look = with_unseen(Look.of(self._clock(), status, reports), self._memory)
+        found = self._ask(status)
         if any(not it.told for it in self._state.tracker.present(VM_FAILED).values()):
             look = replace(look, shortages=_shortages(look))
         self._state.keep_fencings(status["fencing_history"])

@@ -16,8 +16,10 @@ from kvmha.stack.host.desired_packages import packages_for
 from kvmha.stack.monitoring import desired as monitoring
 from kvmha.stack.monitoring.metrics_timer import plan
 from kvmha.stack.pillar import load
+from kvmha.stack.vms.usage.readings import Counters, VmUsage
 
 PROM = "/var/lib/prometheus/node-exporter/kvmha.prom"
+IDLE = VmUsage(0, 0, 0, Counters(), Counters(), 0)
 
 
 def read(text):
@@ -210,3 +212,11 @@ def test_the_exporter_is_where_the_platform_has_it(node):
     assert packages_for(platforms.DEBIAN, suse.spec) == packages_for(
         platforms.DEBIAN, node(None).spec
     )
+
+
+@pytest.mark.parametrize("has_qemu", [True, False])
+def test_a_vm_that_awaits_its_probe_is_active_while_its_qemu_runs(example, has_qemu):
+    observed = seen(usage={"web1": IDLE} if has_qemu else {})
+    observed.pacemaker["resources"][0].update(active=False, nodes=[])
+    text = prometheus.render(metrics.metrics(load(example("lab")), observed), {})
+    assert read(text)["kvmha_vm_active", (("vm", "web1"),)] == has_qemu

@@ -82,7 +82,18 @@ class StandInCluster:
         *_, model = resources = self.status["resources"]
         if not (item := next((it for it in resources if it["id"] == name), None)):
             resources.append(item := model | {"id": name})
+        actions = self.status["last_actions"].setdefault(name, {})
+        actions |= dict.fromkeys(item["nodes"], "stop") | dict.fromkeys(hosts, "start")
         item.update({"nodes": hosts, "role": "Started" if hosts else "Stopped"} | more)
+
+    def forget(self, name, **more):
+        """As a refresh does, until the probe."""
+        self.place(name, **more)
+        del self.status["last_actions"][name]
+
+    def probe(self, name, host):
+        self.place(name, host)
+        self.status["last_actions"][name] = {host: "probe"}
 
     def fail(self, name, host, task, reason=REASON):
         failure = {"resource": name, "node": host, "task": task, "op_key": "", "exitreason": reason}
@@ -359,3 +370,27 @@ def test_the_history_of_a_vm_has_each_change_once_with_its_cause(site):
         "VM web1 has stopped on ha-host2, on request.",
     ]
     assert site.history("db1") == other
+
+
+def test_a_probe_is_neither_a_stop_nor_a_start(site):
+    site.place("vm-web1", H1), site.place("vm-db1", H2), site.sent(5)
+    before = site.history()
+    site.forget("vm-web1")
+    assert site.sent(150) == []
+    site.probe("vm-web1", H1), site.sent(5)
+    site.status["nodes"][H2]["online"] = False  # its cluster services restart under the VM
+    site.forget("vm-db1", managed=False), site.sent(600, every=60)
+    site.status["nodes"][H2]["online"] = True
+    site.sent(5), site.probe("vm-db1", H2), site.sent(5)
+    assert site.history() == before
+
+
+def test_a_vm_that_no_probe_finds_has_stopped_and_one_that_a_probe_finds_has_not_started(site):
+    site.place("vm-web1", H1), site.place("vm-db1", H2), site.sent(5)
+    before = len(site.history("web1"))
+    site.forget("vm-web1")
+    assert "should run, but no host can take it" in site.sent(400, every=20)[0]
+    site.probe("vm-web1", H3), site.sent(5)
+    texts = [it.text for it in site.history("web1")[before:]]
+    assert texts[0] == "VM web1 has stopped on ha-host1."
+    assert "VM web1 was found running on ha-host3." in texts

@@ -30,6 +30,9 @@ fencing_history: []
 stopped: []
 disabled: []
 leaving: []
+last_actions:
+  fencing-null:
+    ha-host1: start
 oldest_action: Mon Dec 21 05:14:31 2026
 options:
   stonith_enabled: true
