@@ -80,6 +80,7 @@ def test_every_code_of_the_status_is_on_its_page():
         "stack/pacemaker/cib/marks.py",
         "observing/problems/settings.py",
         "observing/problems/pinned.py",
+        "observing/problems/placement_rules.py",
         "operations/cluster/status/on_master.py",
         *("jobs/silence.py", "operations/vm/migration/starts.py"),
         *(

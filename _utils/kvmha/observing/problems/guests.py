@@ -28,7 +28,6 @@ from kvmha.observing.facts.aspects import (
 )
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import pinned
-from kvmha.stack.vms import failing_guests
 
 ANSWERS, UNCHECKED, FAILS = "guest answers", "guest not checked", "guest check fails"
 GUEST_CHECK_FAILED = "GUEST_CHECK_FAILED"
@@ -73,7 +72,8 @@ def _failures(snapshot: Snapshot) -> dict[str, str]:
 def failing(snapshot: Snapshot) -> Iterator[Problem]:
     """Yield the VMs that are left running although their checks do not pass."""
     for vm, reason in sorted(_failures(snapshot).items()):
-        text, hint = f"{vm} is left running ({reason})", failing_guests.HINT.format(vm=vm)
+        text = f"{vm} is left running ({reason})"
+        hint = f"repair the cause, or run: salt-run kvmha.restart_vm {vm} confirm={vm}"
         yield Problem("", text, hint, GUEST_CHECK_FAILED, snapshot.resource_of(vm))
 
 

@@ -7,8 +7,6 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.stack.agents.state import RUN
 
-HINT = "repair the cause, or run: salt-run kvmha.restart_vm {vm}"
-
 
 def reasons(root: Path = Path("/")) -> dict[str, str]:
     """Return the reason for each such VM on this host."""

@@ -24,7 +24,7 @@ def conditions(_runner: Runner, root: Path, _status: Mapping[str, Any]) -> list[
             GUEST_CHECK_FAILED,
             vm,
             f"{vm} is left running on {settings.node} ({reason}). "
-            f"Please {failing_guests.HINT.format(vm=vm)}",
+            f"Repair the cause, or run: salt-run kvmha.restart_vm {vm} confirm={vm}",
             f"{vm} no longer fails its guest check on {settings.node}.",
             after=_LASTING_SECONDS,
             is_local=True,
