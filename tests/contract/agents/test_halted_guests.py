@@ -247,7 +247,7 @@ def test_a_silent_port_restarts_a_guest_that_hangs_but_not_a_quiet_one(host):
     assert "fault of the network" in (host.folder / "left-running" / VM).read_text()
 
     host.virsh("inject-nmi")
-    until(lambda: "port 80 does not answer" in host.fails())
+    until(lambda: "port 80 does not respond" in host.fails())
     assert host.state().startswith("running")
 
 

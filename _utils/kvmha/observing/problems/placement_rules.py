@@ -21,11 +21,12 @@ def unmet(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
         for vm in spec.vms
         if (hosts := snapshot.active_on(vm.resource)) and not snapshot.transition(vm.resource)
     }
+    steered = {mark.get("about") for mark in snapshot.marks}  # by an operator, who has a reason
     rules: dict[str, list[Pair]] = {}
     for wish in wishes(spec):
         if wish.vm in places and wish.other in places:
             rules.setdefault(wish.vm, []).append(wish)
-    for vm in (vm for vm in spec.vms if vm.name in rules):
+    for vm in (vm for vm in spec.vms if vm.name in rules and vm.resource not in steered):
         usable = (host for host in view.online if not snapshot.is_parked(host))
         hosts_left = [host for host in usable if host not in pinning.banned(spec, vm)]
         better = [host for host in hosts_left if not _broken(rules[vm.name], host, places)]

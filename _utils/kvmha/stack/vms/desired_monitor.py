@@ -76,7 +76,7 @@ tcp() {  # host, port. Only a refusal fails; after any other error, the further 
     case $status:${error##*: } in
         12[5-7]:* | *:'Connection refused') why="$1 port $2 takes no connection"; return 1 ;;
         124:* | *:'No route to host' | *:'Connection timed out')
-            doubt="75 $1 port $2 does not answer" address=$1 ;;
+            doubt="75 $1 port $2 does not respond" address=$1 ;;
         *) doubt="68 this host cannot reach $1: ${error##*: }" ;;
     esac
 }
