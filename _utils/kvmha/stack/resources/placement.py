@@ -7,11 +7,13 @@ from collections.abc import Iterable, Iterator
 from itertools import combinations
 from typing import NamedTuple
 
+from kvmha.core import typed_values
 from kvmha.core.names import vm_resource
 from kvmha.model.cib import CibNode, Constraint
 from kvmha.model.cib.parts import NvSet
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.placement import Company
+from kvmha.model.schema.xml_fields import scalar_text
 from kvmha.model.vms import Vm
 from kvmha.stack.pacemaker.cib.document import ByMemory, Former
 from kvmha.stack.pacemaker.cib.read import number
@@ -99,8 +101,7 @@ def former(spec: ClusterSpec, wanted: ByMemory | None) -> Iterator[Former]:
 
 def stickiness(spec: ClusterSpec) -> dict[str, str]:
     """Return the stickiness that keeps a VM from restarting for a wish, by its resource."""
-    defaults = (it.values.get(_STICKINESS, 0) for it in spec.cib.rsc_defaults)
-    if any(number(str(default)) >= int(_STAY) for default in defaults):
+    if any(number(it) >= int(_STAY) for it in _given(spec.cib.rsc_defaults, _STICKINESS)):
         return {}
     return {vm_resource(vm): _STAY for vm in _pulls(spec)}
 
@@ -112,6 +113,13 @@ def _is_declared(spec: ClusterSpec) -> bool:
 
 def _names(sets: Iterable[NvSet]) -> set[str | None]:
     return {name for it in sets for name in (*it.values, *(pair.name for pair in it.pairs))}
+
+
+def _given(sets: Iterable[NvSet], name: str) -> Iterator[str]:
+    for it in sets:
+        if name in it.values:
+            yield scalar_text(it.values[name])
+        yield from (pair.value or "" for pair in it.pairs if pair.name == name)
 
 
 def properties(spec: ClusterSpec) -> dict[str, str]:
@@ -182,7 +190,11 @@ def _pairs(spec: ClusterSpec) -> Iterator[tuple[Pair, bool]]:
 
 def _restarted_by_a_move(spec: ClusterSpec) -> set[str]:
     """Return the VMs that cannot migrate, and those that would take such a VM along."""
-    found = {vm.name for vm in spec.vms if not spec.migrates(vm)}
+    migrates = {vm.resource: spec.migrates(vm) for vm in spec.vms}
+    for resource in flatten(spec.cib.resources):  # ``cib`` has the last word
+        for value in _given(resource.meta, "allow-migrate"):
+            migrates[resource.id] = typed_values.same("boolean", value, "true")
+    found = {vm.name for vm in spec.vms if not migrates[vm.resource]}
     groups = [{*_known(spec, it)} for it in spec.placement.together if it.strict]
     while more := {vm for group in groups if group & found for vm in group - found}:
         found |= more

@@ -95,10 +95,12 @@ def test_a_vm_is_not_stopped_for_a_node_that_it_may_not_run_on(simulated):
         restart.plan(simulated({"vms[2].avoid": ["ha-host3"]}), "ap1", "ha-host3")
 
 
-def test_the_plan_names_a_vm_that_has_to_make_room(simulated):
-    runner = simulated({"vm_defaults": {"migrate": False}})
+@pytest.mark.parametrize("is_strict", [True, False])
+def test_the_plan_names_a_vm_that_has_to_make_room(simulated, is_strict):
+    runner = simulated({"vm_defaults": {"migrate": False}, "tiers[0].strict": is_strict})
     (taken,) = retries.hosts(pacemaker.status(runner), "vm-db2")
-    assert restart.plan(runner, "db1", taken).changes[0].hits[:2] == ("db1", "db2")
+    hits = restart.plan(runner, "db1", taken).changes[0].hits
+    assert hits[:2] == (("db1", "db2") if is_strict else ("db1",))
 
 
 def test_a_vm_is_not_started_where_it_would_not_stay(simulated):
