@@ -1167,6 +1167,7 @@ SOURCES["VirtualDomain"] = r"""#!/bin/bash
 #  * A VM that has lost its storage is powered off at once.
 #  * A guest that an I/O error has paused is resumed. One that has panicked, or that KVM has halted,
 #    fails its monitor. One that reboots is given time.
+#  * A failed guest check restarts the VM only with evidence from the guest, and only if that helps.
 #  * UEFI variables and TPM state lie in the VM's folder, and are flushed to its disk.
 #  * A migration that fails leaves the VM running, unless it must leave its host.
 #  * On request, a VM boots once from its CD.
@@ -3297,11 +3298,15 @@ readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
 # seconds. One that has ended its guest agent has SHUTDOWN seconds instead.
 readonly BUSY_BYTES=$((64 << 20)) QUIET=60 SHUTDOWN=300
+# A guest is restarted RESTARTS times at most, until it has passed its checks for WELL seconds.
+readonly RESTARTS=2 WELL=600
+readonly UNREACHABLE=68 SILENT=75 # statuses of a check: see stack/vms/desired_monitor.py
 readonly failing=$markers.failing rebooted=$markers.rebooted had_agent=$markers.agent
+readonly restarted=$markers.restarted left_running=$run/left-running/$name
 readonly listener=$run/vms/.reboot-listener
 
-# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no or unknown, and
-# `complaint` to the last words of a check that has failed.
+# Runs monitor_scripts until the uptime $1 at most. Sets `passed` to yes, no, unknown, or silent if
+# guest or network may be the cause. Sets `complaint` to the last words of a check that has failed.
 check_guest() {
     local now script output status
     passed=yes
@@ -3309,15 +3314,52 @@ check_guest() {
         read_uptime
         capture within $(($1 - now)) "$script"
         status=$?
-        if ((status == TIMED_OUT)) || has_not_run $status; then # as on a filesystem that fails
+        if ((status == TIMED_OUT)); then # as on a filesystem that fails
             passed=unknown complaint=${complaint:-"guest check: $script gives no response"}
             return
         elif ((status)); then
             output=${output##*$'\n'}
+            output=${output:-"$script has ended with status $status"}
             passed=no complaint="guest check: ${output//[^[:print:]]/?}"
+            if ((status == SILENT)); then passed=silent; fi
+            if ((status == UNREACHABLE)) || has_not_run $status; then passed=unknown; fi
             return
         fi
     done
+    note_pass
+}
+
+note_pass() { # starts no program, unless the guest has failed lately
+    local now count since
+    remove_files "$failing" "$left_running"
+    read -r count since 2> /dev/null < "$restarted" || return 0
+    read_uptime
+    if [[ ! $since ]]; then
+        write_file "$restarted" "$count $now"
+    elif ((now - since >= WELL)); then
+        remove_files "$restarted"
+    fi
+}
+
+# Tells the status and the watcher why a guest runs without passing its checks.
+leave_running() {
+    local last
+    enter excused "$*: not restarted"
+    read -r last 2> /dev/null < "$left_running"
+    if [[ $last != "$*" ]]; then write_file "$left_running" "$*"; fi
+}
+
+restart_unless_futile() { # with the reason $1
+    local count since
+    read -r count since 2> /dev/null < "$restarted"
+    if [[ $count && ! $since ]]; then
+        leave_running "$1, and a restart has not helped"
+    elif ((count >= RESTARTS)); then
+        leave_running "$1, and $count restarts have not helped for long"
+    else
+        write_file "$restarted" $((count + 1))
+        fail "$1"
+    fi
 }
 
 checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
@@ -3326,7 +3368,8 @@ checks_are_suspended() { # by kvmha.suspend_checks; prints yes, no or unknown
     cib_match "$MEMBERS/${VALUES}[@name='$UNCHECKED$resource'][@value > $time]"
 }
 
-# Waits until the uptime $1 for the checks to pass, while QEMU lives. Sets `complaint` if it fails.
+# Waits until the uptime $1 for the checks to pass, while QEMU lives and this host can ask the guest.
+# Sets `complaint` if it fails.
 await_guest() {
     local passed
     while check_guest "$1"; [[ $passed != yes ]]; do
@@ -3338,6 +3381,7 @@ await_guest() {
             enter unchecked "the guest's checks are suspended"
             return 0
         fi
+        if [[ $passed == unknown ]]; then return 1; fi
         enter booting "waiting for the guest to pass its checks"
         pause 1
         is_before "$1" || return
@@ -3376,6 +3420,22 @@ bytes_written() { # to disks and network; prints nothing if that is unknown
         if [[ $line =~ \.(wr|tx)\.bytes=([0-9]+)$ ]]; then ((sum += BASH_REMATCH[2])); fi
     done
     echo "$sum"
+}
+
+# Succeeds unless the guest has sent and written nothing for QUIET seconds, although its check has
+# pinged it on its own tap device. The time for a reboot begins with its last sign of life.
+shows_life() {
+    local now first busy mark written
+    written=$(bytes_written)
+    read_uptime
+    read -r first busy mark 2> /dev/null < "$failing"
+    if [[ ! $first || ${written:-$mark} != "$mark" ]]; then
+        write_file "$failing" "$now $now $written"
+    elif [[ $written ]] || libvirt uri > /dev/null; then
+        ((now - busy < QUIET))
+        return
+    fi
+    return 0
 }
 
 # Prints why a guest that fails its check may be rebooting, or nothing.
@@ -3431,7 +3491,7 @@ serial_log_is_stuck() {
     fi
 }
 
-# Prints why the guest is not restarted although its check has failed with the words $1, or nothing.
+# Prints a known cause outside the guest for a check that has failed with the words $1, or nothing.
 reason_to_wait() {
     if storage_has_stalled; then
         echo "its storage stalls"
@@ -3443,14 +3503,12 @@ reason_to_wait() {
         echo "its serial log may be unable to grow"
     elif [[ $here && $(checks_are_suspended) != no ]]; then
         echo "its checks are suspended, or the CIB cannot be read"
-    else
-        sign_of_reboot
     fi
 }
 
 forget_guest() {
     remove_files "$held" "$failing" "$rebooted" "$had_agent" "$markers.serial" \
-        "$run/serial-log-closed/$name"
+        "$run/serial-log-closed/$name" "$left_running"
 }
 """
 
@@ -3951,19 +4009,23 @@ monitor_guest() {
     local passed complaint excuse
     watch_for_reboots
     check_guest $((deadline - 2))
-    if [[ $passed == yes ]]; then
-        remove_files "$failing"
-        return $OCF_SUCCESS
-    fi
+    if [[ $passed == yes ]]; then return $OCF_SUCCESS; fi
     find_qemu || return $OCF_NOT_RUNNING
     fail_if_halted
-    if [[ $passed == unknown ]]; then
-        excuse="QEMU lives"
+    excuse=$(reason_to_wait "$complaint")
+    if [[ $excuse ]]; then
+        remove_files "$left_running"
+        enter excused "$complaint, but $excuse: not restarted"
+    elif [[ $passed == unknown ]]; then
+        remove_files "$failing"
+        leave_running "$complaint"
+    elif [[ $passed == silent ]] && shows_life; then
+        leave_running "$complaint, which may be a fault of the network"
+    elif excuse=$(sign_of_reboot) && [[ $excuse ]]; then
+        enter excused "$complaint, but $excuse: not restarted"
     else
-        excuse=$(reason_to_wait "$complaint")
+        restart_unless_futile "$complaint"
     fi
-    if [[ ! $excuse ]]; then fail "$complaint"; fi
-    enter excused "$complaint, but $excuse: not restarted"
     return $OCF_SUCCESS
 }
 
@@ -4465,6 +4527,18 @@ create_domain() {
     capture within "$action_timeout" "${stock_starter[@]}" start
 }
 
+# A guest that runs has started, even if it fails its checks: the monitor decides about a restart.
+await_boot() { # sets `complaint` if the start has failed
+    local halt
+    if KVMHA_STARTING=$starting await_guest $((deadline - 5)); then
+        complaint=''
+    elif is_known_to_run || find_qemu; then
+        halt=$(fatal_halt)
+        if [[ ! $halt ]]; then leave_running "$complaint"; fi
+        complaint=$halt
+    fi
+}
+
 # No error is a hard one: a missing XML file may return.
 start() {
     local sickness output complaint from_cd
@@ -4483,8 +4557,8 @@ start() {
         0)
             if [[ $from_cd ]] && ! boot_from_cd "$from_cd"; then
                 complaint="QEMU did not take the boot order for the CD"
-            elif KVMHA_STARTING=$starting await_guest $((deadline - 2)); then
-                complaint=''
+            else
+                await_boot
             fi
             ;;
         # The marker stays: libvirt may still be at it.
