@@ -1,4 +1,4 @@
-"""Manage SSH keys for live migration.
+"""Manage the SSH keys, certificates and routes for live migration.
 
 The nodes' public keys come from the pillar key ``kvmha_ssh``. If no orchestration has collected
 them, the nodes exchange them through the Salt mine.
@@ -12,13 +12,14 @@ from kvmha.compat import libvirt_migration
 from kvmha.compat.adapters import adapters
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
+from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.pillar import load_own
 from kvmha.stack.vms.libvirt import desired_migration, migration
-from kvmha.stack.vms.libvirt.openssh import Ssh
+from kvmha.stack.vms.libvirt.migration_setup import Setup
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -32,7 +33,7 @@ __virtual__ = virtual(globals())
 
 @user_errors
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Plan which migration keys to add to or remove from this node. Changes nothing.
+    """Plan this node's keys, certificates and routes for migrations. Changes nothing.
 
     Fails if ``virsh`` on this node does not know the options of a VM's migration.
 
@@ -45,15 +46,15 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_migration.plan
     """
-    return _plan(load_own(__pillar__, spec))[2].to_dict()
+    return _plan(load_own(__pillar__, spec))[1].to_dict()
 
 
 @user_errors
 def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
-    """Create this node's key pair and trust the known keys of the other nodes.
+    """Create this node's keys and certificate, trust the other nodes, and choose links to them.
 
     If the pillar has no public keys, this node's keys are sent to the Salt mine. Only kvmha's
-    own key and the marked blocks in ``~/.ssh/config``, ``~/.ssh/authorized_keys`` and
+    own files and the marked blocks in ``~/.ssh/config``, ``~/.ssh/authorized_keys`` and
     ``/etc/ssh/ssh_known_hosts`` are modified. They are removed when no VM migrates over SSH.
     Safe to run at any time; a key that arrives during the call is added by the next run.
 
@@ -68,24 +69,25 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
         salt '*' libvirt_migration.apply
     """
     cluster = load_own(__pillar__, spec)
-    desired, observed, plan = _plan(cluster)
+    known, plan = _plan(cluster)
     plan.refuse_stale(expect)
     if plan:
-        _ssh(cluster).apply(desired, observed, plan)
+        _setup(cluster).apply(known)
         if f"mine:{_MINE}" in {change.address for change in plan.changes}:
             _send(cluster)
         for change in plan.changes:
             log.info("done: %s", change.text())
-    left = desired_migration.plan(desired, _ssh(cluster).observe())
+    left = _setup(cluster).plan(known)
     return {**plan.to_dict(), "left": left.to_dict()}
 
 
 @user_errors
 def identity(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return this node's public SSH keys. Changes nothing.
+    """Return this node's public keys, and the speeds of its links. Changes nothing.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
-    :return: ``key`` and ``host_keys``, or an empty mapping if the node has no key yet.
+    :return: ``key``, ``host_keys``, ``certificate`` and ``speeds``, or an empty mapping if the node
+        has no key yet.
 
     CLI Example:
 
@@ -93,25 +95,24 @@ def identity(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_migration.identity
     """
-    public = _ssh(load_own(__pillar__, spec)).identity()
-    return {"key": public.key, "host_keys": list(public.host_keys)} if public else {}
+    return dict(to_dict(_setup(load_own(__pillar__, spec)).identity()) or {})
 
 
-def _plan(
-    cluster: ClusterSpec,
-) -> tuple[desired_migration.DesiredTrust, desired_migration.Observed, Plan]:
+def _plan(cluster: ClusterSpec) -> tuple[dict[str, desired_migration.Identity], Plan]:
+    """Return the published identities of the nodes, and the plan that follows from them."""
     notes = migration.refuse_unknown_options(Runner(), cluster)
     name, known = cluster.name_of_minion(__opts__["id"]), __pillar__.get("kvmha_ssh") or {}
     has_master = __opts__["file_client"] != "local"
     uses_mine = not known and desired_migration.is_needed(cluster) and has_master
     keys = desired_migration.identities(_read_mine(cluster) if uses_mine else known)
-    desired = desired_migration.desired_trust(cluster, name, keys)
-    observed = _ssh(cluster).observe()
-    plan = desired_migration.plan(desired, observed)
+    setup = _setup(cluster)
+    plan = setup.plan(keys)
     if uses_mine:
-        missing = desired_migration.sent(f"mine:{_MINE}", keys.get(name), _ssh(cluster).identity())
+        is_new = any(change.address == "tls:certificate" for change in plan.changes)
+        own = None if is_new else setup.identity()
+        missing = desired_migration.sent(f"mine:{_MINE}", keys.get(name), own)
         plan = Plan((*plan.changes, *missing), plan.base, plan.notes)
-    return desired, observed, Plan(plan.changes, plan.base, (*plan.notes, *notes))
+    return keys, plan.noted(*notes)
 
 
 def _send(cluster: ClusterSpec) -> None:
@@ -134,8 +135,8 @@ def _read_mine(cluster: ClusterSpec) -> dict[str, Any]:
     }
 
 
-def _ssh(cluster: ClusterSpec) -> Ssh:
-    return Ssh(Runner(), cluster.libvirt.migration.user)
+def _setup(cluster: ClusterSpec) -> Setup:
+    return Setup(Runner(), cluster, cluster.name_of_minion(__opts__["id"]))
 
 
 globals().update(adapters(globals(), libvirt_migration))

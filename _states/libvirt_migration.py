@@ -12,9 +12,9 @@ __virtual__ = virtual(globals())
 
 
 def ready(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
-    """Ensure that this node has an SSH key for migration and trusts the other nodes' keys.
+    """Ensure that this node has its keys and routes for migrations, and trusts the other nodes.
 
-    If no VM migrates over SSH, the key and the trust entries are removed.
+    If no VM migrates over SSH, the keys and the trust entries are removed.
 
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.
     :param str allow: Highest permitted impact. Default: ``reload``.

@@ -16,3 +16,5 @@ readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
+readonly ROUTES=/etc/kvmha/migration-routes
+readonly TLS_NAME=kvmha-migration

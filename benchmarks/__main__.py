@@ -22,6 +22,7 @@ from benchmarks import (
     commands,
     hundred,
     lab,
+    migration,
     nas,
     peers,
     release,
@@ -45,7 +46,7 @@ def main() -> int:
         signal.signal(number, signal.default_int_handler)
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
-    known |= {"adopt": _adopt, "hundred": _hundred, "release": _release}
+    known |= {"adopt": _adopt, "hundred": _hundred, "release": _release, "migration": _migration}
     return known[args.command](args)
 
 
@@ -53,6 +54,16 @@ def _adopt(args: argparse.Namespace) -> int:
     results = adopt.Measured()
     return _measured(
         args, results, lambda: adopt.measure(results, args.data, args.runs, _say), adopt.text
+    )
+
+
+def _migration(args: argparse.Namespace) -> int:
+    results = migration.Measured()
+    return _measured(
+        args,
+        results,
+        lambda: migration.measure(results, args.data, args.runs, _say),
+        migration.text,
     )
 
 
@@ -192,6 +203,9 @@ def _parse_arguments() -> argparse.Namespace:
     adopt_parser = names.add_parser("adopt", help="the copy of a local disk, beside virsh")
     adopt_parser.add_argument("--data", type=int, default=8192, help="MiB on the disk")
     adopt_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
+    migration_parser = names.add_parser("migration", help="a live migration, beside a plain one")
+    migration_parser.add_argument("--data", type=int, default=1024, help="MiB in the guest")
+    migration_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
     snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
     snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")

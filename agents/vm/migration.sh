@@ -195,8 +195,9 @@ send() { # sets `reason` if it fails
     local sender failures text
     enter migrating "to $target"
     failures=$(count_failures)
-    abort_jobs
     drop_post_copy
+    follow_route || return
+    abort_jobs
     remove_files "$errors"
     spawn "$action_timeout" "$BASH" "$0" transfer
     sender=$!

@@ -519,7 +519,17 @@ kvmha:
         - ssh
         - tcp
         $default: ssh
-        $help: Connection between the libvirt daemons. 'tcp' is neither encrypted nor authenticated.
+        $help: Connection between the libvirt daemons. 'tcp' has no authentication, and encrypts nothing,
+          not even guest memory.
+      encrypt:
+        $name: Encrypt
+        $type: select
+        $values:
+        - ''
+        - 'true'
+        - 'false'
+        $default: ''
+        $help: 'Whether guest memory is encrypted. Default: true, unless ''transport'' is ''tcp''.'
       user:
         $name: User
         $type: text
@@ -532,8 +542,8 @@ kvmha:
         $default: ''
         $min: 0
         $max: 7
-        $help: 'Migration network, as an index into each node''s ''links'', starting at 0. Default: the
-          network that the host names resolve to. From 0 to 7. For example 1.'
+        $help: 'Migration network, as an index into each node''s ''links'', starting at 0. Default: a
+          link that corosync does not prefer, if one responds. From 0 to 7. For example 1.'
       port_min:
         $name: Port min
         $type: number
@@ -553,7 +563,8 @@ kvmha:
         $type: number
         $default: ''
         $min: 1
-        $help: Bandwidth limit of one migration, in MiB per second. At least 1. For example 500.
+        $help: 'Bandwidth limit of one migration, in MiB per second. Default: 80 % of the link''s speed,
+          divided by ''limit''. At least 1. For example 500.'
       downtime:
         $name: Downtime
         $type: text
@@ -565,7 +576,8 @@ kvmha:
         $type: text
         $default: --auto-converge
         $help: Options for 'virsh migrate'. The default slows down a guest that changes its memory faster
-          than it can be sent. Options for post-copy are ignored. For example "--auto-converge --p2p --tunnelled".
+          than it can be sent. Options for post-copy are ignored. For example "--auto-converge --parallel-connections
+          8".
       limit:
         $name: Limit
         $type: number

@@ -23,12 +23,12 @@ kvmha:
         mount: /srv/dbstore
   libvirt:
     migration:
-      transport: ssh          # tcp needs no keys, but trusts anyone who has a node's address
+      transport: ssh          # tcp encrypts nothing, and trusts anyone who has a node's address
       user: ''                # root; any other user must be in the group libvirt on every node
       link: 1                 # send guest memory over the dedicated link
       port_min: 49152         # firewalls between the nodes must allow this range and SSH
       port_max: 49183
-      bandwidth: 900          # MiB/s per VM; leaves bandwidth for corosync on that link
+      bandwidth: 900          # MiB/s per VM, in place of a share of the link's speed
       downtime: 300ms         # longest pause of the guest at the end of a migration
       options: --auto-converge   # throttle a guest that changes memory faster than it is sent
       limit: 2                # concurrent migrations per node

@@ -104,6 +104,7 @@ def test_the_guest_counts_on_while_its_host_goes_to_standby(story: Story) -> Non
     source, target = move(story)
     assert source != target
     assert_counts_on(story, counted, started)
+    story.lab.node(source).run("journalctl -b -t kvmha-agent | grep -- 'sending with .* --tls '")
 
 
 @pytest.mark.disrupts(vms=["*"])
@@ -149,11 +150,11 @@ def test_a_disk_on_the_san_is_refused_to_a_second_node_by_virtlockd(story: Story
 def test_a_node_behind_a_firewall_is_refused_and_named(story: Story) -> None:
     source = host(story)
     node = other(story, source)
-    rule = shlex.join(["INPUT", "-p", "tcp", "--dport", "49152", "-j", "DROP"])
+    rule = shlex.join(["INPUT", "-p", "tcp", "--dport", "49152:49215", "-j", "DROP"])
     node.run(f"iptables -I {rule}")
     try:
         done = story.lab.master.run("salt-run -l quiet kvmha.migration_matrix", check=False)
     finally:
         node.run(f"iptables -D {rule}")
     assert done.returncode == 1
-    assert re.search(rf"{VM} on {node.name}: .*port 49152: timed out.*open 49152", done.stdout)
+    assert re.search(rf"{VM} on {node.name}: .*port 49215: timed out.*open 49152", done.stdout)

@@ -54,6 +54,7 @@ def test_the_steps_of_the_manual_upgrade_the_cluster_and_restart_no_vm(story, co
     assert not re.search("is damaged|a newer kvmha", "".join(printed.values()))
     assert agents_in_use(story) == {"kvmha"}
     assert story.succeeds("ha-host1", "crm_resource -r vm-ocfs1 -m -g allow-migrate | grep true")
+    assert story.succeeds("ha-host1", "grep ' tls$' /etc/kvmha/migration-routes")
     assert old_backups and old_backups <= backups(story)
     assert story.deploy()["changes"] == 0
     assert lives(story) == before

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ import salt.loader
 from kvmha.jobs.salt_adapter.world import SaltWorld
 from kvmha.operations.vm.migration import on_master as master_migration
 from kvmha.stack.host import host
-from kvmha.stack.vms.libvirt import desired, desired_migration, openssh
+from kvmha.stack.vms.libvirt import desired, desired_migration, migration_setup, openssh
 from tests.fleet.minions import finished_job
 from tests.salt.conftest import MASTER, ROOT
 
@@ -52,6 +53,7 @@ def homes_of_nodes(tmp_path, monkeypatch):
         home.mkdir(exist_ok=True)
         monkeypatch.setattr(openssh, "_home", lambda _user: str(home))
         monkeypatch.setattr(desired_migration, "KNOWN_HOSTS", str(home / "known_hosts"))
+        monkeypatch.setattr(migration_setup, "ROOT", home)
         return home
 
     return become
@@ -143,6 +145,10 @@ def test_keys_go_round_and_private_ones_stay(states, homes, pillar, master, ext_
             public = (tmp_path / other / ".ssh/kvmha_migration.pub").read_text().split(" ")[1]
             assert (public in trusted) is (other != node)
             assert (f"{other}," in (home / "known_hosts").read_text()) is (other != node)
+        accepted = (home / "etc/pki/qemu/ca-cert.pem").read_text()
+        assert all(f"# node {other}\n" in accepted for other in NODES)
+        key = (home / "etc/pki/qemu/server-key.pem").read_text()
+        assert not any(line in text + ret["comment"] for line in key.splitlines()[2:-1])
         again, _ = ready(states, homes, node, mine)
         assert (again["result"], again["changes"]) == (True, {}), again["comment"]
 
@@ -182,6 +188,23 @@ def test_nodes_get_the_keys_from_each_other_where_nobody_collects_them(states, h
         assert ready(states, homes, node, pillar)[0]["changes"] == {}
 
 
+@pytest.mark.usefixtures("_mine")
+def test_two_highstates_encrypt_a_cluster_that_has_only_keys(states, homes, pillar, tmp_path):
+    def routes():
+        return {it.read_text().split()[-1] for it in tmp_path.glob("*/etc/kvmha/migration-routes")}
+
+    for node in NODES:
+        ready(states, homes, node, pillar)
+        shutil.rmtree(tmp_path / node / "etc")
+        sent = json.loads((tmp_path / f"{node}.json").read_text())["kvmha_migration"]
+        keys = {name: sent[name] for name in ("key", "host_keys")}
+        (tmp_path / f"{node}.json").write_text(json.dumps({"kvmha_migration": keys}))
+    for encryption in ("plain", "tls"):
+        for node in NODES:
+            assert ready(states, homes, node, pillar)[0]["result"] is True
+        assert routes() == {encryption}
+
+
 def test_nothing_is_left_when_no_vm_moves_any_more(states, homes, pillar, changed):
     home = homes("ha-host1")
     (home / ".ssh").mkdir(mode=0o700)
@@ -194,6 +217,7 @@ def test_nothing_is_left_when_no_vm_moves_any_more(states, homes, pillar, change
     assert not (home / ".ssh/kvmha_migration").exists()
     assert (home / ".ssh/authorized_keys").read_text() == "ssh-rsa AAAA admin\n"
     assert (home / ".ssh/config").read_text() == ""
+    assert not [path for path in home.glob("etc/**/*") if path.is_file()]
 
 
 def test_a_pair_of_which_half_is_lost_is_made_anew(states, homes, pillar):

@@ -427,4 +427,4 @@ def ssh_identity(name: str) -> Answer:
     """Return the public keys of a host, made from its name."""
     blob = b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + hashlib.sha256(name.encode()).digest()
     key = f"ssh-ed25519 {base64.b64encode(blob).decode()}"
-    return {"key": key, "host_keys": [key]}
+    return {"key": key, "host_keys": [key], "certificate": "", "speeds": []}

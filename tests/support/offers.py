@@ -7,6 +7,7 @@ from typing import Any
 from kvmha.core.serialize import from_dict
 from kvmha.stack.migration.offers import Fit, HostCpu, Offer, Running, Start, Tpm
 from kvmha.stack.vms.domain.needs import Cpu, Needs
+from kvmha.stack.vms.libvirt.migration_setup import TlsTrust
 
 
 def offer_of(facts: dict[str, Any]) -> Offer:
@@ -24,6 +25,7 @@ def offer_of(facts: dict[str, Any]) -> Offer:
         cpus={kind: from_dict(HostCpu, cpu) for kind, cpu in facts["cpus"].items()},
         active=tuple(name for name, view in views.items() if view["runs"]),
         uuid=facts["uuid"],
+        tls=from_dict(TlsTrust, facts["tls"]) if "tls" in facts else None,
     )
 
 

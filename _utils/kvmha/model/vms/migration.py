@@ -15,16 +15,21 @@ class Migration:
     """``libvirt.migration``: live migration of virtual machines.
 
     ``transport`` applies to the control connection between the libvirt daemons. Guest memory
-    uses a separate connection, which is unencrypted unless ``options`` changes that
-    (https://libvirt.org/migration.html).
+    uses separate connections, which are encrypted with TLS.
     """
 
     transport: str = field(
         "text",
-        "Connection between the libvirt daemons. `tcp` is neither encrypted nor authenticated.",
+        "Connection between the libvirt daemons. `tcp` has no authentication, and encrypts "
+        "nothing, not even guest memory.",
         default="ssh",
         choices=("ssh", "tcp"),
         example="ssh",
+    )
+    encrypt: bool | None = optional_field(
+        "boolean",
+        "Whether guest memory is encrypted. Default: true, unless `transport` is `tcp`.",
+        example=False,
     )
     user: str = field(
         "text",
@@ -35,8 +40,8 @@ class Migration:
     )
     link: int | None = optional_field(
         "integer",
-        "Migration network, as an index into each node's `links`, starting at 0. Default: the "
-        "network that the host names resolve to.",
+        "Migration network, as an index into each node's `links`, starting at 0. Default: a "
+        "link that corosync does not prefer, if one responds.",
         example=1,
         minimum=0,
         maximum=7,
@@ -56,7 +61,11 @@ class Migration:
         maximum=65535,
     )
     bandwidth: int | None = optional_field(
-        "integer", "Bandwidth limit of one migration, in MiB per second.", example=500, minimum=1
+        "integer",
+        "Bandwidth limit of one migration, in MiB per second. Default: 80 % of the link's speed, "
+        "divided by `limit`.",
+        example=500,
+        minimum=1,
     )
     downtime: int | None = optional_field(
         "duration",
@@ -68,7 +77,7 @@ class Migration:
         "Options for `virsh migrate`. The default slows down a guest that changes its memory "
         "faster than it can be sent. Options for post-copy are ignored.",
         default="--auto-converge",
-        example="--auto-converge --p2p --tunnelled",
+        example="--auto-converge --parallel-connections 8",
     )
     limit: int | None = optional_field(
         "integer",
@@ -77,3 +86,18 @@ class Migration:
         example=2,
         minimum=1,
     )
+
+    @property
+    def encrypts(self) -> bool:
+        """Whether guest memory must not travel as clear text."""
+        return self.transport == "ssh" and self.encrypt is not False
+
+
+def is_tunnelled(options: str) -> bool:
+    """Return True if these options of virsh send guest memory through libvirt's connection."""
+    return not {"--tunnelled", "--tunneled"}.isdisjoint(options.split())
+
+
+def needs_tls(options: str) -> bool:
+    """Return True if these options of virsh leave the encryption to kvmha."""
+    return not is_tunnelled(options) and "--tls" not in options.split()

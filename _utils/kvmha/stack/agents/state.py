@@ -20,3 +20,5 @@ NO_STARTS = "kvmha-no-starts"
 POWEROFF = "kvmha-poweroff"
 USED = "kvmha-used-"
 HISTORY_NOTICE = "kvmha-history"
+ROUTES = "/etc/kvmha/migration-routes"
+TLS_NAME = "kvmha-migration"  # in the certificate of every node

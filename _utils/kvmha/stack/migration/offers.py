@@ -8,6 +8,7 @@ from dataclasses import field, replace
 from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.stack.vms.domain.needs import Needs
+from kvmha.stack.vms.libvirt.migration_setup import TlsTrust
 
 ABSENT = "absent"
 
@@ -110,6 +111,7 @@ class Offer:
     restarting: tuple[str, ...] = ()  # see ``ClusterSpec.restarting_vms``
     is_bare: bool = False
     other_disks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # ``compares_disks``
+    tls: TlsTrust | None = None  # with ``targets``
 
     def answers(self, question: Question) -> bool:
         """Return True if this has each VM of ``question``."""

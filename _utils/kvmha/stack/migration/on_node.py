@@ -36,7 +36,7 @@ from kvmha.stack.vms.libvirt.desired_migration import Identity
 from kvmha.stack.vms.libvirt.dry_run import refusal, refusals
 from kvmha.stack.vms.libvirt.migration import peers
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
-from kvmha.stack.vms.libvirt.openssh import Ssh
+from kvmha.stack.vms.libvirt.migration_setup import Setup
 from kvmha.stack.vms.lock import holder
 
 _SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
@@ -56,6 +56,8 @@ def offer(here: NodeContext, question: Question) -> Offer:
             for name, asked in question.needs.items()
         }
         return replace(free, fits=fits, is_bare=True)
+    if question.targets:
+        free = replace(free, tls=Setup(here.runner, here.cluster, here.node).tls_trust())
     with ThreadPoolExecutor(1) as pool:
         reached = pool.submit(peers, here.runner, here.cluster, {*question.targets} - {here.node})
         return replace(_with_domains(free, host, here.cluster, question), peers=reached.result())
@@ -63,8 +65,8 @@ def offer(here: NodeContext, question: Question) -> Offer:
 
 @looks
 def identity(here: NodeContext) -> Identity | None:
-    """Return this node's public SSH keys; None if it has no key yet."""
-    return Ssh(here.runner, here.cluster.libvirt.migration.user).identity()
+    """Return this node's public keys; None if it has no key yet."""
+    return Setup(here.runner, here.cluster, here.node).identity()
 
 
 @acts

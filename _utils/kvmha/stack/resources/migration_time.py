@@ -22,7 +22,7 @@ def to_target(spec: ClusterSpec, vm: Vm) -> int:
     """
     own = str(vm.params.get("migration_speed", ""))
     most = (int(own) if own.isdecimal() else 0) or spec.libvirt.migration.bandwidth or _GIGABIT
-    rate = min(most << 20, (max(most, _GIGABIT) << 20) // _at_once(spec) or 1)
+    rate = min(most << 20, (max(most, _GIGABIT) << 20) // at_once(spec) or 1)
     minutes = -(-_PASSES * vm.memory // (rate * 60))
     return (vm.migrate_to_timeout or max(vm.stop_timeout, minutes * _MINUTE)) + ABORT
 
@@ -49,7 +49,7 @@ def shutdown_minutes(spec: ClusterSpec) -> int:
 def _of_all(spec: ClusterSpec) -> int:
     """Return the time for all VMs to leave one host; at worst, the slowest begins last."""
     *others, slowest = sorted(to_target(spec, vm) for vm in spec.vms if vm.migrate) or [0]
-    return sum(others) // _at_once(spec) + slowest + _in_turn(spec)
+    return sum(others) // at_once(spec) + slowest + _in_turn(spec)
 
 
 def _in_turn(spec: ClusterSpec) -> int:
@@ -61,7 +61,7 @@ def _in_turn(spec: ClusterSpec) -> int:
     return sum(times[_FEW:])
 
 
-def _at_once(spec: ClusterSpec) -> int:
+def at_once(spec: ClusterSpec) -> int:
     """Return how many migrations share a link.
 
     Without a limit, all VMs do. Their number is rounded up, so that one more rarely changes it.

@@ -82,7 +82,11 @@ HARDWARE = (
     RECORD,
 )
 # Once more, when the public keys of all nodes are known.
-TRUST = Step("Migration keys are authorized", "libvirt_migration.ready")
+TRUST = Step(
+    "Migration keys are authorized",
+    "libvirt_migration.ready",
+    due_with=("libvirt_migration.ready",),
+)
 # These two run on all nodes or none, since a VM may move between the plan and the step.
 DISKS = Step(
     "Disks of running VMs are up to date",

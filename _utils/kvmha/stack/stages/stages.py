@@ -198,6 +198,7 @@ def _vms(spec: ClusterSpec) -> _Rows:
             "The nodes' public keys are known",
             "kvmha.migration_keys_known",
             affects_all=True,
+            due_with=(node_steps.TRUST.state,),
             is_used=over_ssh,
         ),
         NodeSls(

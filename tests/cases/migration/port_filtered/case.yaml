@@ -5,5 +5,5 @@ changed:
     link: 1
 facts:
   ha-host2:
-    peers.ha-host1: '10.0.56.101, port 49152: timed out (hint: open 49152-49215/tcp, or
+    peers.ha-host1: '10.0.56.101, port 49215: timed out (hint: open 49152-49215/tcp, or
       libvirt.migration.port_min to port_max)'

@@ -139,7 +139,7 @@ def test_memory_that_is_free_is_known(spec):
 def test_a_port_that_nobody_filters_is_no_fault(example, changed):
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        changes = {"libvirt.migration": {"port_min": port, "port_max": 65535}}
+        changes = {"libvirt.migration": {"port_min": 1024, "port_max": port}}
         spec = load(changed(example("lab"), changes))
         assert migration._knock("127.0.0.1", spec) == ""
     assert migration._knock("127.0.0.1", spec) == ""  # refused: nobody moves a VM just now
@@ -147,7 +147,7 @@ def test_a_port_that_nobody_filters_is_no_fault(example, changed):
 
 def test_a_port_behind_which_there_is_no_host_is_a_fault(example):
     spec = load(example("lab"))
-    assert migration._knock("255.255.255.255", spec).startswith("255.255.255.255, port 49152: ")
+    assert migration._knock("255.255.255.255", spec).startswith("255.255.255.255, port 49215: ")
 
 
 def test_no_other_node_is_asked_where_no_vm_migrates(example):

@@ -245,8 +245,21 @@ class _Judge:
     def unreachable(self, sources: Iterable[str], node: str) -> Iterator[str]:
         """Yield why ``sources`` cannot send a VM to ``node``."""
         for source in sources:
-            if reason := self.offers[source].peers.get(node) if source in self.offers else "":
+            if source not in self.offers:
+                continue
+            if reason := self.offers[source].peers.get(node) or self._distrust(source, node):
                 yield f"cannot migrate from {source}: {reason}"
+
+    def _distrust(self, source: str, node: str) -> str:
+        """Return why the TLS handshake of a migration would fail."""
+        sender, receiver = self.offers[source].tls, self.offers[node].tls
+        if not sender or not receiver or node not in sender.targets:
+            return ""
+        for name, own, other in ((source, sender, receiver), (node, receiver, sender)):
+            if not other.accepts(own):
+                problem = "is not trusted yet" if own.own else "is missing or damaged"
+                return f"the certificate of {name} {problem} (hint: run salt-run kvmha.deploy)"
+        return ""
 
     def _later(self, resource: str, has_storage: bool) -> list[str]:
         """Return the kinds of things that a node gets only when ``resource`` comes."""

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files, records
-from kvmha.core.errors import Problem, texts
+from kvmha.core.errors import KvmhaError, Problem, texts
 from kvmha.core.plan import Change, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
@@ -25,7 +25,6 @@ from kvmha.stack.corosync import authkey
 from kvmha.stack.migration import on_node
 from kvmha.stack.migration.offers import Offers, Question, known
 from kvmha.stack.vms.libvirt import desired_migration
-from kvmha.stack.vms.libvirt import format_openssh as openssh
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
@@ -250,10 +249,10 @@ def _compare(
 
 
 def _fingerprints(identity: Mapping[str, Any] | None) -> str | None:
-    if not identity:
-        return None
-    keys = [identity.get("key", ""), *identity.get("host_keys", ())]
-    return ", ".join(map(openssh.fingerprint, filter(None, keys)))
+    try:
+        return desired_migration.identities({"": identity})[""].describe() if identity else None
+    except KvmhaError:
+        return "damaged"
 
 
 def _path(master: Master, cluster: ClusterSpec) -> Path:

@@ -15,7 +15,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.vms.libvirt import format_openssh
+from kvmha.stack.vms.libvirt import format_openssh, format_x509
 
 KEY = "kvmha_migration"  # below ~/.ssh of root
 KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
@@ -23,10 +23,24 @@ KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
 
 @immutable
 class Identity:
-    """What one node shows of itself: the public key that root there migrates with, host keys."""
+    """What a node publishes: root's public key for migrations, and its host keys.
+
+    ``certificate`` is that of its authority for TLS. ``speeds`` has the Mbit/s of each link.
+    """
 
     key: str
     host_keys: tuple[str, ...] = ()
+    certificate: str = ""
+    speeds: tuple[int, ...] = ()
+
+    def describe(self) -> str:
+        """Return it for a plan, with fingerprints."""
+        parts = [format_openssh.fingerprint(key) for key in (self.key, *self.host_keys) if key]
+        if self.certificate:
+            parts.append(f"certificate {format_x509.fingerprint(self.certificate)}")
+        speeds = (f"{speed} Mbit/s" if speed else "unknown speed" for speed in self.speeds)
+        parts += [f"link {link} with {speed}" for link, speed in enumerate(speeds)]
+        return ", ".join(parts)
 
 
 @immutable
@@ -69,8 +83,13 @@ def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
     for node, entry in entries.items():
         try:
             keys = tuple(format_openssh.public_key(str(key)) for key in entry.get("host_keys", ()))
-            by_node[node] = Identity(format_openssh.public_key(str(entry.get("key", ""))), keys)
-        except (KvmhaError, AttributeError) as error:
+            by_node[node] = Identity(
+                format_openssh.public_key(str(entry.get("key", ""))),
+                keys,
+                format_x509.certificate(str(entry.get("certificate", ""))),
+                tuple(max(int(speed), 0) for speed in entry.get("speeds", ())),
+            )
+        except (KvmhaError, AttributeError, TypeError, ValueError) as error:
             raise KvmhaError(
                 f"kvmha_ssh of {node}: {getattr(error, 'message', 'expected a mapping')}",
                 hint="run salt-run kvmha.deploy to collect the keys again",
@@ -129,15 +148,12 @@ def plan(desired: DesiredTrust, observed: Observed) -> Plan:
 def sent(address: str, old: Identity | None, new: Identity | None) -> tuple[Change, ...]:
     """Return the change that sends this node's public keys, none where the latest are there.
 
-    A node without a key gets one in the same run.
+    ``new`` is None for a node that gets a key or a certificate in the same run.
     """
     if old == new and new is not None:
         return ()
-    return (Change.between(address, _describe_key(old), _describe_key(new) or "the new key"),)
-
-
-def _describe_key(identity: Identity | None) -> str | None:
-    return format_openssh.fingerprint(identity.key) if identity else None
+    before, after = (identity.describe() if identity else None for identity in (old, new))
+    return (Change.between(address, before, after or "the new key"),)
 
 
 def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | None, list[str]]]:

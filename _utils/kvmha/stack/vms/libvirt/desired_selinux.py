@@ -46,6 +46,10 @@ _PROGRAMS = (
     "  (allow virsh_ssh_t ssh_home_t (dir (getattr search)))",
     "  (allow virsh_ssh_t ssh_home_t (file (getattr open read)))",
     "  (allow virsh_t virsh_ssh_t (process (signal sigkill))))",
+    # QEMU reads its certificate for migrations below /etc/pki.
+    "(optional kvmha_tls",
+    "  (allow virt_domain cert_t (dir (getattr search)))",
+    "  (allow virt_domain cert_t (file (getattr open read))))",
     # vgcfgbackup and vgcfgrestore have their file in a temporary folder.
     "(optional kvmha_lvm",
     "  (allow lvm_t initrc_tmp_t (dir (getattr search open read write add_name remove_name)))",

@@ -11,9 +11,9 @@ from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.stack.resources.rules.objects import Objects
+from kvmha.stack.vms.libvirt import migration_routes
 from kvmha.stack.vms.libvirt.client import SYSTEM
 
-_FIRST_PORT = 49152  # libvirt's own (qemu.conf, migration_port_min)
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
 # If the last option takes --help for its value, virsh runs the command. It must then find no VM.
 _NO_LIBVIRT = {"VIRSH_DEFAULT_CONNECT_URI": "test:///dev/null"}
@@ -53,8 +53,8 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
 def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str, str]:
     """Return for each of the nodes ``names`` why a VM cannot be sent there; empty where it can.
 
-    Libvirt there is asked over the very connection of a migration, and the first port for the
-    guests' memory is knocked at: a refusal there says that nothing filters it.
+    Libvirt there is asked over the very connection of a migration, and a port for the guests'
+    memory is tried on each link that the agent would try: a refusal shows that nothing filters it.
     """
     others = [peer for peer in spec.nodes if peer.name in names]
     with ThreadPoolExecutor(max_workers=max(len(others), 1)) as pool:
@@ -82,11 +82,14 @@ def _check_peer(runner: Runner, spec: ClusterSpec, node: Node) -> str:
         why = error.output.splitlines()[-1] if error.output else error.message
         why = why.removeprefix("error: ").strip()
         return f"{uri}: {why} (hint: see: {salt_call()} libvirt_migration.plan)"
-    return _knock(node.links[spec.libvirt.migration.link or 0], spec)
+    for link in migration_routes.links(spec):
+        if not (why := _knock(node.links[link], spec)):
+            break
+    return why
 
 
 def _knock(address: str, spec: ClusterSpec) -> str:
-    port = spec.libvirt.migration.port_min or _FIRST_PORT
+    port = migration_routes.probed_port(spec)
     try:
         with socket.create_connection((address, port), timeout=5):
             return ""

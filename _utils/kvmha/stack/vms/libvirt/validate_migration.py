@@ -10,9 +10,11 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rules import rule
-from kvmha.model.vms.migration import AGENT_USER
+from kvmha.model.vms import Vm
+from kvmha.model.vms.migration import AGENT_USER, needs_tls
 from kvmha.stack.vms.domain.desired_xml import encode
 from kvmha.stack.vms.libvirt import migration_blockers
+from kvmha.stack.vms.libvirt.migration_tls import QEMU_GROUPS
 
 # Parameters of the agent that have a word of their own, and the word.
 _WORDS = {
@@ -86,6 +88,49 @@ def migration_user_is_accepted(spec: ClusterSpec) -> Iterator[Problem]:
         message = f"the resource agent ignores the name '{user}', and would connect as root"
         hint = "use a name of lower-case letters, digits and hyphens that begins with a letter"
         yield Problem("libvirt.migration.user", message, hint, "MIGRATION_USER_IGNORED")
+
+
+@rule()
+def migrations_can_be_encrypted(spec: ClusterSpec) -> Iterator[Problem]:
+    """Refuse settings that would make each encrypted migration fail."""
+    migration, code = spec.libvirt.migration, "MIGRATION_NOT_ENCRYPTABLE"
+    clear = "to send guest memory as clear text, set libvirt.migration.encrypt: false"
+    if migration.encrypt and not migration.encrypts:
+        hint = "set libvirt.migration.transport: ssh, or remove encrypt"
+        yield Problem("libvirt.migration.encrypt", "the transport tcp encrypts nothing", hint, code)
+    if not migration.encrypts:
+        return
+    if (option := _against_tls(migration.options)) and needs_tls(migration.options):
+        message = f"{option} does not work with encrypted, parallel connections"
+        yield Problem("libvirt.migration.options", message, f"remove it; {clear}", code)
+    for index, vm in enumerate(spec.vms):
+        options = str(vm.params.get("migrate_options", migration.options))
+        if vm.migrate is False or not needs_tls(options):
+            continue
+        for name in ("migrate_options", "migrateuri"):
+            if option := _against_tls(str(vm.params.get(name, ""))):
+                message = f"{option} does not work with encrypted, parallel connections"
+                yield Problem(f"vms[{index}].params.{name}", message, f"remove it; {clear}", code)
+        if label := _label_without_key(spec, vm):
+            message = f"QEMU cannot read the key for encrypted migrations as {label}"
+            hint = "give the VM params: {migrate_options: --auto-converge --p2p --tunnelled}"
+            yield Problem(f"vms[{index}].domain.seclabels", message, hint, code)
+
+
+def _against_tls(options: str) -> str:
+    """Return an option of virsh, or an address, that rules out TLS or parallel connections."""
+    words = options.replace("=", " ").split()
+    # Only zlib and zstd compress parallel connections, and they need --parallel.
+    starts = ("--zerocopy", "rdma:", "unix:", *(() if "--parallel" in words else ("--comp",)))
+    return next((word for word in words if word.startswith(starts)), "")
+
+
+def _label_without_key(spec: ClusterSpec, vm: Vm) -> str:
+    """Return the VM's own ``user:group``, unless it is known to share a group with other VMs."""
+    readers = {"root", "0", *QEMU_GROUPS, str(spec.libvirt.qemu_conf.get("group", "")).lstrip("+")}
+    labels = (vm.domain.seclabels or ()) if vm.domain else ()
+    own = (it.label for it in labels if it.model == "dac" and it.label)
+    return next((it for it in own if readers.isdisjoint(it.replace("+", "").split(":"))), "")
 
 
 @rule("nodes[].links", "libvirt.migration.link")

@@ -1,0 +1,1 @@
+libvirt.migration.transport: ssh

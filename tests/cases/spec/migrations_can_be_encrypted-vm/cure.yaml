@@ -1,0 +1,1 @@
+vms[1].params: {migrate_options: --parallel}

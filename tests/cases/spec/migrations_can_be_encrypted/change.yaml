@@ -1,0 +1,1 @@
+libvirt.migration: {options: --auto-converge --compressed}
