@@ -127,7 +127,7 @@ def test_a_migration_that_fails_is_reported(story):
     assert not story.succeeds(source, "cibadmin --query | grep compresed")
     target = next(node.name for node in story.nodes if node.name != source)
     with edited(story) as pillar:
-        pillar["libvirt"]["migration"] = {"options": "--comp-methods unknown"}  # fails only later
+        pillar["libvirt"]["migration"] = {"options": "--parallel --comp-methods no"}  # fails later
     story.deploy()
     assert "compression method" in run(story, f"move_vm db1 to={target}", 1)
     with edited(story) as pillar:

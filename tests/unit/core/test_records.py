@@ -401,6 +401,7 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
         ),
         *(
             "stack/disks/blockdev.py",
+            "stack/host/link_speed.py",
             "operations/cluster/first_pillar/on_node.py",
             "stack/storage/lvm/format_report.py",
         ),

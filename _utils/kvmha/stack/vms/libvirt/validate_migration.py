@@ -121,7 +121,8 @@ def _against_tls(options: str) -> str:
     """Return an option of virsh, or an address, that rules out TLS or parallel connections."""
     words = options.replace("=", " ").split()
     # Only zlib and zstd compress parallel connections, and they need --parallel.
-    starts = ("--zerocopy", "rdma:", "unix:", *(() if "--parallel" in words else ("--comp",)))
+    compression = () if "--parallel" in words else ("--compressed", "--comp-")
+    starts = ("--zerocopy", "rdma:", "unix:", *compression)
     return next((word for word in words if word.startswith(starts)), "")
 
 
@@ -129,7 +130,7 @@ def _label_without_key(spec: ClusterSpec, vm: Vm) -> str:
     """Return the VM's own ``user:group``, unless it is known to share a group with other VMs."""
     readers = {"root", "0", *QEMU_GROUPS, str(spec.libvirt.qemu_conf.get("group", "")).lstrip("+")}
     labels = (vm.domain.seclabels or ()) if vm.domain else ()
-    own = (it.label for it in labels if it.model == "dac" and it.label)
+    own = (it.label for it in labels if (it.model, it.type) == ("dac", "static") and it.label)
     return next((it for it in own if readers.isdisjoint(it.replace("+", "").split(":"))), "")
 
 
