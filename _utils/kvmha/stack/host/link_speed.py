@@ -20,7 +20,7 @@ def speeds(runner: Runner, addresses: Sequence[str], root: Path) -> tuple[int, .
     listed = runner.attempt(["ip", "-json", "address", "show"], ok=(0,))
     devices = {
         ipaddress.ip_address(entry["local"]): device["ifname"]
-        for device in json.loads(listed.stdout if listed else "[]")
+        for device in json.loads((listed and listed.stdout) or "[]")
         for entry in device.get("addr_info", ())
         if "local" in entry
     }
