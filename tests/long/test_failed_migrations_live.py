@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.cluster.outages import night_of
-from tests.long.day_two import kill_at, run
+from tests.long.day_two import edited, kill_at, run
 
 pytestmark = pytest.mark.lab
 
@@ -66,6 +66,19 @@ class Migration:
 def webhook(story):
     with night_of(story):
         yield
+
+
+@pytest.fixture(scope="module", autouse=True)
+def one_connection(story):
+    """Parallel connections send at least 5 MiB/s, which is too fast to meet each fault."""
+    with edited(story) as pillar:
+        settings = pillar.setdefault("libvirt", {}).setdefault("migration", {})
+        settings["options"] = "--auto-converge --tls --compressed"
+    story.deploy()
+    yield
+    with edited(story) as pillar:
+        del pillar["libvirt"]["migration"]["options"]
+    story.deploy()
 
 
 @pytest.fixture

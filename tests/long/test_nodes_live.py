@@ -64,6 +64,7 @@ def test_two_of_four_leave_with_their_vms_though_the_run_is_killed(story: Story)
     for name in ("ha-host1", "ha-host2"):
         assert not story.succeeds(name, "test -e /etc/corosync/authkey")
         assert not story.succeeds(name, "grep -r kvmha /root/.ssh")
+        assert not story.succeeds(name, "test -e /etc/pki/qemu/server-key.pem")
         assert not story.succeeds(name, "systemctl is-enabled corosync pacemaker sbd")
 
 

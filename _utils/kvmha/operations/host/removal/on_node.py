@@ -34,7 +34,7 @@ from kvmha.stack.resources.transition.transition import plain, transition
 from kvmha.stack.services import cluster_services
 from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR
 from kvmha.stack.vm_backup.desired import TIMER as BACKUPS
-from kvmha.stack.vms.libvirt import desired_migration
+from kvmha.stack.vms.libvirt import desired_migration, migration_setup
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.openssh import Ssh
 
@@ -135,6 +135,7 @@ def _end_trust(runner: Runner, user: str) -> None:
         ssh = Ssh(runner)
     nobody, observed = desired_migration.DesiredTrust(), ssh.observe()
     ssh.apply(nobody, observed, desired_migration.plan(nobody, observed))
+    migration_setup.remove_certificates_and_routes()
 
 
 def _keep_quorum(runner: Runner, name: str) -> None:

@@ -41,13 +41,23 @@ class TlsTrust:
         return other.own in self.accepted
 
 
+def remove_certificates_and_routes() -> None:
+    """Delete them from a host that leaves its cluster."""
+    files.remove(files.below(ROOT, ROUTES))
+    Certificates(_qemu_conf(), ROOT).remove()
+
+
+def _qemu_conf() -> Mapping[str, object]:
+    return format_conf.parse(files.read(files.below(ROOT, QEMU_CONF)) or "")
+
+
 class Setup:
     """The files of ``node``. ``known`` always means the published identities, by node."""
 
     def __init__(self, runner: Runner, spec: ClusterSpec, node: str) -> None:
         self._runner, self._spec, self._node = runner, spec, node
         self._routes = files.below(ROOT, ROUTES)
-        self._qemu_conf = format_conf.parse(files.read(files.below(ROOT, QEMU_CONF)) or "")
+        self._qemu_conf = _qemu_conf()
         # The pillar's settings come in the same run. A caller's document may probe no other path.
         coming = {
             name: value

@@ -135,6 +135,12 @@ def test_a_reinstalled_host_replaces_its_former_certificate(site):
     assert one.accepts(site.node(TWO).tls_trust()) and not one.accepts(former)
 
 
+def test_a_host_that_leaves_keeps_no_key(site):
+    site.apply(ONE)
+    migration_setup.remove_certificates_and_routes()
+    assert not [path for path in (site.folder / ONE).glob("etc/**/*") if path.is_file()]
+
+
 @pytest.mark.parametrize("damage", [lambda it: it.unlink(), lambda it: it.chmod(0o644)])
 @pytest.mark.parametrize("name", ["server-key.pem", "ca-cert.pem"])
 def test_a_damaged_file_is_repaired_with_the_same_certificate(site, name, damage):
