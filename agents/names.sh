@@ -17,4 +17,4 @@ readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
 readonly ROUTES=/etc/kvmha/migration-routes
-readonly TLS_NAME=kvmha-migration
+readonly TLS_NAME=migration.kvmha

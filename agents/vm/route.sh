@@ -18,7 +18,7 @@ has_own_address() {
 
 responds() { # address, port; a refusal is a response
     local output
-    if capture within 3 "$BASH" -c ': < "/dev/tcp/$0/$1"' "$1" "$2"; then return 0; fi
+    if capture within 3 bash -c ': < "/dev/tcp/$0/$1"' "$1" "$2"; then return 0; fi
     [[ $output == *'Connection refused'* ]]
 }
 

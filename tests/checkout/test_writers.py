@@ -44,6 +44,9 @@ EXCEPTIONS = {
         "folder.mkdir": "a mount point in a tmpfs that no other process sees",
         "inside.touch": "a mount point in a tmpfs that no other process sees",
     },
+    "_utils/kvmha/stack/vms/libvirt/migration_tls.py": {
+        "os.fchown": "on a file that files.replacing has opened"
+    },
     "_utils/kvmha/stack/vms/lock.py": {"stream.truncate": "on a file that files.opened has opened"},
     "lab/supervisor.py": {"disk.truncate": "on a file that files.opened has opened"},
     "lab/san.py": {"stream.truncate": "on a file that files.opened has opened"},

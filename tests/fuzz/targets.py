@@ -48,7 +48,13 @@ from kvmha.stack.vms import format_image
 from kvmha.stack.vms.domain import desired_xml as domain_xml
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.install import format_grub
-from kvmha.stack.vms.libvirt import format_conf, format_objects, format_openssh, format_virsh
+from kvmha.stack.vms.libvirt import (
+    format_conf,
+    format_objects,
+    format_openssh,
+    format_virsh,
+    format_x509,
+)
 from tests.fuzz.target import DISK_SIZE, Target, disk, file, output, saved
 
 TARGETS: dict[str, Target] = {}
@@ -216,6 +222,14 @@ def _ssh_key(text):
     key = format_openssh.public_key(text)
     assert format_openssh.public_key(key) == key
     format_openssh.fingerprint(key)
+
+
+@target("ca-cert.pem", file)
+def _authorities(text):
+    found = format_x509.parse_bundle(text)
+    assert format_x509.parse_bundle(format_x509.bundle(found)) == found
+    for line in found.values():
+        format_x509.fingerprint(format_x509.certificate(line))
 
 
 @target("value", file)

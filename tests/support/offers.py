@@ -7,7 +7,7 @@ from typing import Any
 from kvmha.core.serialize import from_dict
 from kvmha.stack.migration.offers import Fit, HostCpu, Offer, Running, Start, Tpm
 from kvmha.stack.vms.domain.needs import Cpu, Needs
-from kvmha.stack.vms.libvirt.migration_setup import TlsTrust
+from kvmha.stack.vms.libvirt.desired_migration import TlsTrust
 
 
 def offer_of(facts: dict[str, Any]) -> Offer:

@@ -14,7 +14,7 @@ from tests.conftest import ROOT
 SCRIPT = """source names.sh; source vm/route.sh; target=b
 log() { :; }; cib_list() { echo "$LIMIT"; }; libvirt() { echo "${SPEED:-8796093022207}"; }
 follow_route && echo $OCF_RESKEY_migrate_options $OCF_RESKEY_migrateuri"""
-ENCRYPTED = "--tls --tls-destination kvmha-migration --parallel --parallel-connections 4"
+ENCRYPTED = "--tls --tls-destination migration.kvmha --parallel --parallel-connections 4"
 URI = "tcp://[2001:db8::2]"
 
 

@@ -8,6 +8,7 @@ from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 
 AGENT_USER = re.compile("[a-z][-a-z0-9]*")  # the names that VirtualDomain accepts in migrate_to
+QEMU_GROUPS = ("libvirt-qemu", "qemu")  # Debian's, and that of the others
 
 
 @immutable

@@ -1909,7 +1909,7 @@ readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
 readonly ROUTES=/etc/kvmha/migration-routes
-readonly TLS_NAME=kvmha-migration
+readonly TLS_NAME=migration.kvmha
 """
 
 SOURCES["prelude.sh"] = r"""# -- The prelude of all agents -------------------------------------------------------------------
@@ -4287,7 +4287,7 @@ has_own_address() {
 
 responds() { # address, port; a refusal is a response
     local output
-    if capture within 3 "$BASH" -c ': < "/dev/tcp/$0/$1"' "$1" "$2"; then return 0; fi
+    if capture within 3 bash -c ': < "/dev/tcp/$0/$1"' "$1" "$2"; then return 0; fi
     [[ $output == *'Connection refused'* ]]
 }
 

@@ -21,4 +21,4 @@ POWEROFF = "kvmha-poweroff"
 USED = "kvmha-used-"
 HISTORY_NOTICE = "kvmha-history"
 ROUTES = "/etc/kvmha/migration-routes"
-TLS_NAME = "kvmha-migration"  # in the certificate of every node
+TLS_NAME = "migration.kvmha"  # in the certificate of every node

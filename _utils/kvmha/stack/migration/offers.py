@@ -8,7 +8,7 @@ from dataclasses import field, replace
 from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.stack.vms.domain.needs import Needs
-from kvmha.stack.vms.libvirt.migration_setup import TlsTrust
+from kvmha.stack.vms.libvirt.desired_migration import TlsTrust
 
 ABSENT = "absent"
 

@@ -44,6 +44,19 @@ class Identity:
 
 
 @immutable
+class TlsTrust:
+    """A node's certificate and those that it accepts, by fingerprint, and where it uses them."""
+
+    own: str = ""
+    accepted: tuple[str, ...] = ()
+    targets: tuple[str, ...] = ()
+
+    def accepts(self, other: TlsTrust) -> bool:
+        """Return True if this node accepts the certificate of ``other``."""
+        return other.own in self.accepted
+
+
+@immutable
 class Observed:
     """What there is on this node: texts of files (None: no file), and whether it has its key."""
 

@@ -9,7 +9,6 @@ from pathlib import Path
 
 from kvmha.core import files, marked_block
 from kvmha.core.errors import Refused
-from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
@@ -18,27 +17,13 @@ from kvmha.stack.agents.state import ROUTES
 from kvmha.stack.host import link_speed
 from kvmha.stack.vms.libvirt import desired_migration, format_conf, format_x509, migration_routes
 from kvmha.stack.vms.libvirt.desired import QEMU_CONF
-from kvmha.stack.vms.libvirt.desired_migration import Identity
+from kvmha.stack.vms.libvirt.desired_migration import Identity, TlsTrust
 from kvmha.stack.vms.libvirt.migration_routes import PLAIN, TLS, Route
 from kvmha.stack.vms.libvirt.migration_tls import Certificates
 from kvmha.stack.vms.libvirt.openssh import Ssh
 
 ROOT = Path("/")
 _EVERYWHERE = ("0.0.0.0", "::")
-_PENDING = "encrypted once both nodes have exchanged certificates"
-
-
-@immutable
-class TlsTrust:
-    """A node's certificate and those that it accepts, by fingerprint, and where it uses them."""
-
-    own: str = ""
-    accepted: tuple[str, ...] = ()
-    targets: tuple[str, ...] = ()
-
-    def accepts(self, other: TlsTrust) -> bool:
-        """Return True if this node accepts the certificate of ``other``."""
-        return other.own in self.accepted
 
 
 def remove_certificates_and_routes() -> None:
@@ -92,8 +77,8 @@ class Setup:
         notes = [
             f"migrations to {peer} are not encrypted yet (hint: run salt-run kvmha.deploy, or a "
             "highstate on all nodes twice)"
-            for peer, reason in plain.items()
-            if reason == _PENDING and self._certificates.authority()
+            for peer in plain
+            if self._spec.libvirt.migration.encrypts and self._certificates.authority()
         ]
         changes = (*keys.changes, *self._tls_changes(known), *routes)
         return Plan(changes, keys.base, (*keys.notes, *notes))
@@ -182,7 +167,8 @@ class Setup:
         # An exception never returns, not even for a node that has lost its certificate.
         encrypted = {it.node for it in self._written_routes() if it.encryption == TLS}
         pending = (peer for peer in peers if peer not in encrypted)
-        return {peer: _PENDING for peer in pending if lacking & {peer, self._node}}
+        later = "encrypted once both nodes have exchanged certificates"
+        return {peer: later for peer in pending if lacking & {peer, self._node}}
 
     def _new_routes(self, known: Mapping[str, Identity]) -> list[Route]:
         if not self._spec.moves:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.plan import Action, Change
+from kvmha.model.vms.migration import QEMU_GROUPS
 from kvmha.stack.vms.libvirt import format_x509
 
 _HEADER = "# Written by kvmha for live migration.\n"
@@ -20,7 +21,6 @@ _SOURCE = "kvmha-migration.pem"  # replaced in one step; QEMU's files are derive
 _TRUSTED = "ca-cert.pem"
 _KEYS, _CERTIFICATES = ("server-key.pem", "client-key.pem"), ("server-cert.pem", "client-cert.pem")
 _QEMU_FILES = (*_KEYS, *_CERTIFICATES, _TRUSTED)
-QEMU_GROUPS = ("libvirt-qemu", "qemu")  # Debian's, and that of the others
 
 
 class Certificates:

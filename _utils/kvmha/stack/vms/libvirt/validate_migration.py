@@ -11,10 +11,9 @@ from kvmha.core.errors import KvmhaError, Problem
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rules import rule
 from kvmha.model.vms import Vm
-from kvmha.model.vms.migration import AGENT_USER, needs_tls
+from kvmha.model.vms.migration import AGENT_USER, QEMU_GROUPS, needs_tls
 from kvmha.stack.vms.domain.desired_xml import encode
 from kvmha.stack.vms.libvirt import migration_blockers
-from kvmha.stack.vms.libvirt.migration_tls import QEMU_GROUPS
 
 # Parameters of the agent that have a word of their own, and the word.
 _WORDS = {
