@@ -132,7 +132,7 @@ class Setup:
             hint="to migrate with them, add --tls --parallel to libvirt.migration.options and to "
             "any VM's migrate_options; "
             f"otherwise run mkdir -p {other} on each node, and set "
-            f"libvirt.qemu_conf.migrate_tls_x509_cert_dir: {other}",
+            f"migrate_tls_x509_cert_dir: {other} in libvirt.qemu_conf",
         )
 
     def _tls_changes(self, known: Mapping[str, Identity]) -> list[Change]:
