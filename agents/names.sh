@@ -17,3 +17,5 @@ readonly NO_STARTS=kvmha-no-starts
 readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
+readonly ROUTES=/etc/kvmha/migration-routes
+readonly TLS_NAME=migration.kvmha

@@ -8,6 +8,7 @@ from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 
 AGENT_USER = re.compile("[a-z][-a-z0-9]*")  # the names that VirtualDomain accepts in migrate_to
+QEMU_GROUPS = ("libvirt-qemu", "qemu")  # Debian's, and that of the others
 
 
 @immutable
@@ -15,16 +16,21 @@ class Migration:
     """``libvirt.migration``: live migration of virtual machines.
 
     ``transport`` applies to the control connection between the libvirt daemons. Guest memory
-    uses a separate connection, which is unencrypted unless ``options`` changes that
-    (https://libvirt.org/migration.html).
+    uses separate connections, which are encrypted with TLS.
     """
 
     transport: str = field(
         "text",
-        "Connection between the libvirt daemons. `tcp` is neither encrypted nor authenticated.",
+        "Connection between the libvirt daemons. `tcp` has no authentication, and encrypts "
+        "nothing, not even guest memory.",
         default="ssh",
         choices=("ssh", "tcp"),
         example="ssh",
+    )
+    encrypt: bool | None = optional_field(
+        "boolean",
+        "Whether guest memory is encrypted. Default: true, unless `transport` is `tcp`.",
+        example=False,
     )
     user: str = field(
         "text",
@@ -35,8 +41,8 @@ class Migration:
     )
     link: int | None = optional_field(
         "integer",
-        "Migration network, as an index into each node's `links`, starting at 0. Default: the "
-        "network that the host names resolve to.",
+        "Migration network, as an index into each node's `links`, starting at 0. Default: a "
+        "link that corosync does not prefer, if one responds.",
         example=1,
         minimum=0,
         maximum=7,
@@ -56,7 +62,11 @@ class Migration:
         maximum=65535,
     )
     bandwidth: int | None = optional_field(
-        "integer", "Bandwidth limit of one migration, in MiB per second.", example=500, minimum=1
+        "integer",
+        "Bandwidth limit of one migration, in MiB per second. Default: 80 % of the link's speed, "
+        "divided by `limit`.",
+        example=500,
+        minimum=1,
     )
     downtime: int | None = optional_field(
         "duration",
@@ -68,7 +78,7 @@ class Migration:
         "Options for `virsh migrate`. The default slows down a guest that changes its memory "
         "faster than it can be sent. Options for post-copy are ignored.",
         default="--auto-converge",
-        example="--auto-converge --p2p --tunnelled",
+        example="--auto-converge --parallel-connections 8",
     )
     limit: int | None = optional_field(
         "integer",
@@ -77,3 +87,18 @@ class Migration:
         example=2,
         minimum=1,
     )
+
+    @property
+    def encrypts(self) -> bool:
+        """Whether guest memory must not travel as clear text."""
+        return self.transport == "ssh" and self.encrypt is not False
+
+
+def is_tunnelled(options: str) -> bool:
+    """Return True if these options of virsh send guest memory through libvirt's connection."""
+    return not {"--tunnelled", "--tunneled"}.isdisjoint(options.split())
+
+
+def needs_tls(options: str) -> bool:
+    """Return True if these options of virsh leave the encryption to kvmha."""
+    return not is_tunnelled(options) and "--tls" not in options.split()
