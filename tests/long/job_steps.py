@@ -25,7 +25,7 @@ from kvmha.stack.pillar import load
 from kvmha.stack.vm_backup.take import take
 
 _COMMANDS = re.compile(
-    r"qemu-img (?:create|commit|rebase)|snapshot-create|(?:at|de)tach-device|blockcommit|--pivot"
+    r"qemu-img (?:create|commit|rebase)|snapshot-create|blockcommit|--pivot"
     r"|(?<= )(?:resume|destroy)(?= )|backup-begin|--copy-on-read|domjobabort|checkpoint-delete"
 )
 _FILES = {

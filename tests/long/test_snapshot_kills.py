@@ -95,7 +95,7 @@ def at_each_step(
         writes_on(site)
         last = acknowledged(site)
         assert on_disk(site, last) == last
-        assert not site.catalogue().begun and not site.guest.root().xpath("//lease | //mirror")
+        assert not site.catalogue().begun and not site.guest.root().xpath("//mirror")
         ends.add(re.sub(r"\d", "", str(site.files())))
         if not step:
             break

@@ -120,8 +120,6 @@ def opened(pillar: dict[str, Any], folder: Path) -> Iterator[Site]:
     with pytest.MonkeyPatch.context() as patch, with_leases(folder, conf) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
         patch.setattr(answers, "before_reading", lambda *_: None)
-        patch.setattr(guest, "LOCKD_CONF", folder / "qemu-lockd.conf")
-        patch.setattr(guest, "QEMU_CONF", folder / "qemu.conf")
         site = Site(pillar, folder, uri)
         patch.setattr(vm_power, "start", site.start)
         patch.setattr(vm_power, "stop", site.stop)

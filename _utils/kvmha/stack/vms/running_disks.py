@@ -17,6 +17,7 @@ from kvmha.stack.disks import disk_io
 from kvmha.stack.disks.disk_sources import path_of
 from kvmha.stack.host import homes, room
 from kvmha.stack.vms import lock, moves, places, vm_disks
+from kvmha.stack.vms.bitmaps import Bitmaps
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.format_virsh import Block
@@ -122,6 +123,7 @@ def apply(
                 moves.finish(runner, blocks, spec, vm)
             # Sizes are read under the lock: an old value could cut a disk short.
             for disk, block in _too_small(spec, vm, blocks.listed().get(vm.name, ())):
+                Bitmaps(runner, blocks.uri, vm.name).drop_damaged(block.target)
                 blocks.resize(vm.name, block.target, _new_size(spec, disk, block))
     for vm, _ in running if copies else ():
         notes += copy(runner, blocks, spec, vm, tell, node=node).notes

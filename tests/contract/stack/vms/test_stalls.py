@@ -92,7 +92,7 @@ def test_the_pause_of_a_merge_is_no_hang(vm):
     shutil.rmtree(stalls.FOLDER, ignore_errors=True)
     guest.pivot("vda")
     status = check(vm)[0]
-    guest.resume(guest.root())
+    guest.resume()
     assert status == 0
 
 

@@ -1,6 +1,6 @@
-"""The disks in a domain XML, and libvirt's documents for backups and checkpoints.
+"""The disks in a domain XML, and libvirt's document for a backup.
 
-Sources: https://libvirt.org/formatbackup.html and formatcheckpoint.html.
+Source: https://libvirt.org/formatbackup.html.
 """
 
 from __future__ import annotations
@@ -57,10 +57,3 @@ def backup(
         elements.append(E.disk(file, name=target, backup="yes", type="file", **mode))
     server = E.server(transport="unix", socket=socket)
     return xml_text.text_of(E.domainbackup(server, E.disks(*elements), mode="pull"))
-
-
-def checkpoint(bitmap: str, targets: Collection[str]) -> str:
-    """Return a checkpoint that stands for ``bitmap`` in the disks ``targets``."""
-    elements = (E.disk(name=target, checkpoint="bitmap", bitmap=bitmap) for target in targets)
-    root = E.domaincheckpoint(E.name(bitmap), E.creationTime("1"), E.disks(*elements))
-    return xml_text.text_of(root)

@@ -23,14 +23,15 @@ from kvmha.stack.vm_backup.take import format_libvirt, images
 from kvmha.stack.vm_backup.take.format_libvirt import Disk
 from kvmha.stack.vm_backup.take.images import Instant, Source
 from kvmha.stack.vm_backup.transfer.nbd import over_nbd
-from kvmha.stack.vms import freezes
+from kvmha.stack.vms import bitmaps, freezes
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.overlays import target_of
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.virsh import Virsh
 
 # libvirt has a private folder for each domain here; AppArmor and SELinux let QEMU listen in it.
 PRIVATE = Path("/var/lib/libvirt/qemu")
-_SOCKET, _PREFIX = "kvmha.nbd", "kvmha-"
+_SOCKET = "kvmha.nbd"
 _QCOW2_V3 = b"QFI\xfb\0\0\0\3"  # earlier versions cannot keep bitmaps
 
 
@@ -40,6 +41,7 @@ class Running:
     def __init__(self, here: NodeContext, vm: Vm) -> None:
         self._here, self._vm, self._name = here, vm, vm.name
         self._virsh = Virsh(here.runner, here.uri).run
+        self._bitmaps = bitmaps.Bitmaps(here.runner, here.uri, vm.name)
         self._freezer = freezes.Freezer(here.runner, here.uri, vm.name)
         self.scratch = Path(here.cluster.folder_of(vm), SCRATCH)
         self._frozen = self.scratch / "frozen"  # exists while the guest may be
@@ -59,7 +61,7 @@ class Running:
 
         Without a name no bitmap begins, so the next backup is not affected.
         """
-        root, new, old = self.xml(), f"{_PREFIX}{name}", previous.bitmap if previous else ""
+        root, new, old = self.xml(), f"{bitmaps.PREFIX}{name}", previous.bitmap if previous else ""
         disks, socket = format_libvirt.disks(root), self._socket(root)
         tracked = [disk.target for disk in disks if name and _can_track(disk)]
         known = [
@@ -69,10 +71,10 @@ class Running:
             self._remember(new)
         files.make_folder(self.scratch, mode=0o711)
         try:
-            known = known if known and self._is_intact(old, known) else []
+            known = known if known and self._bitmaps.define_if_intact(old, known) else []
             targets = [disk.target for disk in disks]
             backup = format_libvirt.backup(targets, socket, str(self.scratch), old, known)
-            checkpoints = [format_libvirt.checkpoint(new, tracked)] if tracked else []
+            checkpoints = [bitmaps.checkpoint(new, tracked)] if tracked else []
             xml, freeze = self.xml_with(disks), self._begin(root, [backup, *checkpoints])
             sources = []
             for disk in disks:
@@ -104,45 +106,26 @@ class Running:
                 self._freezer.thaw()
             self.abort()
             for name in self._virsh("checkpoint-list", self._name, "--name").split():
-                if name.startswith(_PREFIX):
-                    self._virsh("checkpoint-delete", self._name, name, "--metadata")
+                if name.startswith(bitmaps.PREFIX):
+                    self._bitmaps.forget(name)
         files.remove_folder(self.scratch)
 
     def drop_bitmaps(self, keep: str) -> None:
         """Remove our bitmaps but ``keep``. One that resists is tried again next time."""
         history = store.history(self._here.cluster, self._vm)
         if others := [bitmap for bitmap in history.bitmaps if bitmap != keep]:
-            targets = [it.target for it in format_libvirt.disks(self.xml()) if it.format == "qcow2"]
-            gone = {name for name in others if all(self._drop(name, it) for it in targets)}
+            root = self.xml()
+            targets = [it.target for it in format_libvirt.disks(root) if it.format == "qcow2"]
+            disks = [it for it in root.xpath("devices/disk") if target_of(it) in targets]
+            gone = {name for name in others if all(self._bitmaps.drop(name, it) for it in disks)}
             left = tuple(bitmap for bitmap in history.bitmaps if bitmap not in gone)
             store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=left))
 
     def _remember(self, bitmap: str) -> None:
         """libvirt cannot list bitmaps, so each is noted before it is made."""
         history = store.history(self._here.cluster, self._vm)
-        bitmaps = (*history.bitmaps, bitmap)
-        store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=bitmaps))
-
-    def _drop(self, bitmap: str, target: str) -> bool:
-        """One disk at a time: libvirt removes none if one of them lacks the bitmap."""
-        self._redefine(bitmap, [target])
-        try:
-            self._virsh("checkpoint-delete", self._name, bitmap)
-        except CommandFailed as error:
-            self._virsh("checkpoint-delete", self._name, bitmap, "--metadata")
-            return "not found in backing chain" in error.output
-        return True
-
-    def _is_intact(self, bitmap: str, targets: Collection[str]) -> bool:
-        try:
-            self._redefine(bitmap, targets, "--redefine-validate")
-        except CommandFailed:
-            return False
-        return True
-
-    def _redefine(self, bitmap: str, targets: Collection[str], *options: str) -> None:
-        xml = format_libvirt.checkpoint(bitmap, targets)
-        self._virsh("checkpoint-create", self._name, "/dev/stdin", "--redefine", *options, xml=xml)
+        noted = (*history.bitmaps, bitmap)
+        store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=noted))
 
     def xml_with(self, disks: Collection[Disk]) -> str:
         """Return the stored domain XML if it has exactly ``disks``, and else the running one."""

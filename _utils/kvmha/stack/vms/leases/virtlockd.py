@@ -1,7 +1,7 @@
 """Has this host's virtlockd release the leases of running guests, and acquire them elsewhere.
 
-No command of libvirt releases a lease in a former lockspace, or that of a disk's copy. So these are
-the requests of its own plugin: src/locking/lock_protocol.x.
+No command of libvirt releases a lease in a former lockspace, on a disk's copy or on a lower file.
+So these are the requests of its own plugin: src/locking/lock_protocol.x.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import hashlib
 import re
 import struct
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from uuid import UUID
@@ -61,6 +62,22 @@ def release(vm: str, path: str) -> None:
     for lease in (it for it in open_files() if it.name == key_of(path) or it == Path(path)):
         if not any(request(it.owner, RELEASE, lease, 0) for it in guests() if it.name == vm):
             raise KvmhaError(f"virtlockd does not release the lease of {vm} on {path}", hint=_HINT)
+
+
+@contextmanager
+def released(vm: str, paths: Sequence[str]) -> Iterator[None]:
+    """Release the leases on the lower files ``paths`` of ``vm``, before and after the block.
+
+    libvirt acquires one whenever it writes such a file, and never releases it. It could then
+    neither write that file again, nor resume the guest on it. A killed job may have left one.
+    """
+    for path in paths:
+        release(vm, path)
+    try:
+        yield
+    finally:
+        for path in paths:
+            release(vm, path)
 
 
 def retake(old: Sequence[Path], new: Path) -> None:

@@ -1,4 +1,4 @@
-"""Two corrections to the AppArmor profile that libvirt writes for a domain, around a commit."""
+"""Two corrections to the AppArmor profile that libvirt writes for a domain."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ PROFILES = Path("/etc/apparmor.d/libvirt")
 
 
 @contextmanager
-def committing(runner: Runner, uuid: str, paths: Sequence[str]) -> Iterator[None]:
-    """Let the domain ``uuid`` commit into ``paths``, and keep its network. No profile is fine.
+def writing(runner: Runner, uuid: str, paths: Sequence[str]) -> Iterator[None]:
+    """Let the domain ``uuid`` write the lower files ``paths``, and keep its network, if confined.
 
     To keep the audit log quiet, the profile denies writing each lower file, which overrides the
-    permission that libvirt adds for a commit. After it, libvirt may write the profile anew, without
-    its own rules for the domain's macvtap devices.
+    permission that libvirt adds for a commit or a bitmap's removal. Afterwards, libvirt may write
+    the profile anew, without its own rules for the domain's macvtap devices.
     """
     rules = PROFILES / f"libvirt-{uuid}.files"
     denials = {f'deny "{Path(path).resolve()}" w,' for path in paths}

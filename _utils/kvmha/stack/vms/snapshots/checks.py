@@ -17,7 +17,6 @@ from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.guard import chains
 from kvmha.stack.vms.snapshots.format_catalogue import Begun, Saved
-from kvmha.stack.vms.snapshots.guest import refuse_foreign_leases
 from kvmha.stack.vms.snapshots.layers import Layer
 from kvmha.stack.vms.snapshots.machine import Machine
 
@@ -59,9 +58,7 @@ def before_create(machine: Machine, name: str) -> Element | None:
 
 def before_delete(machine: Machine, saved: Saved) -> None:
     """Raise KvmhaError unless ``saved`` can be merged: a full filesystem pauses all its VMs."""
-    if _settled(machine) is not None:
-        refuse_foreign_leases()
-    else:
+    if _settled(machine) is None:
         _refuse_foreign_files(machine)
     room.require(growth(machine, saved.layer), f"merging {saved.name} of {machine.vm.name}")
 

@@ -1,24 +1,14 @@
-"""What libvirt does to the disks of a running guest for a snapshot.
-
-With virtlockd, a commit takes a lease on each lower file that it writes, and never releases it. The
-guest could then not be resumed on that file, nor a second commit begin. So the domain gets the same
-lease as a device, and gives up both by unplugging that. See ADR 52.
-"""
+"""What libvirt does to the disks of a running guest for a snapshot. See ADR 52."""
 
 from __future__ import annotations
 
-import hashlib
 import shlex
-import tempfile
-import time
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from pathlib import Path
 
 from lxml.builder import E
 
-from kvmha.core import files, xml_text
-from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.core import xml_text
+from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.vms import stalls
@@ -26,9 +16,8 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.freezes import Freeze, Freezer
-from kvmha.stack.vms.libvirt import format_conf
+from kvmha.stack.vms.leases import virtlockd
 from kvmha.stack.vms.libvirt.blocks import Blocks, OnBytes
-from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, uses_virtlockd
 from kvmha.stack.vms.libvirt.virsh import Virsh
 
 _PIVOT_SECONDS = 600
@@ -90,20 +79,20 @@ class Guest(Virsh):
         text = xml_text.text_of(E.domainsnapshot(disks))
         return self.freezer.run(["snapshot-create", *options], [text], freeze=quiesce)
 
-    def commit(self, target: str, chain: Sequence[str], index: int, on_bytes: OnBytes) -> float:
+    def commit(self, target: str, chain: Sequence[str], index: int, on_bytes: OnBytes) -> None:
         """Write ``chain[index]`` into the next file, or wait for the job that does so already.
 
-        Returns when the job has ended, well or not, or waits for ``pivot``: the seconds for which
-        its start has paused the guest. ``on_bytes`` aborts it by raising: the overlay stays whole.
+        Returns when the job has ended, well or not, or waits for ``pivot``. ``on_bytes`` aborts it
+        by raising: the overlay stays whole.
         """
-        pause, blocks = 0.0, Blocks(self._runner, self.uri)
-        if not blocks.progress(self.name, target):
-            command = ["blockcommit", self.name, target, "--top", chain[index]]
-            command += ["--base", chain[index + 1], "--keep-relative" if index else "--active"]
-            with stalls.stalling(self.name):
-                pause = self._without_leases(written_by(chain, index), command)
+        blocks = Blocks(self._runner, self.uri)
+        with virtlockd.released(self.name, written_by(chain, index)):
+            if not blocks.progress(self.name, target):
+                command = ["blockcommit", self.name, target, "--top", chain[index]]
+                command += ["--base", chain[index + 1], "--keep-relative" if index else "--active"]
+                with stalls.stalling(self.name):
+                    self.run(*command)
         blocks.wait(self.name, target, on_bytes)
-        return pause
 
     def is_ready(self, target: str) -> bool:
         """Return True if a commit of the top file waits for ``pivot``."""
@@ -117,79 +106,13 @@ class Guest(Virsh):
         stalls.hold(self.name)
         self._run_all(["suspend", self.name], ["blockjob", self.name, target, "--pivot"])
 
-    def resume(self, root: Element) -> None:
-        """Let the guest ``root`` go on, without the leases that a killed run has plugged."""
-        leases = _plugged(root)
-        with suppress(CommandFailed):  # a paused guest holds only those that a commit has taken
-            self._unplug(leases)
+    def resume(self) -> None:
+        """Let the guest go on after ``pivot``."""
         stalls.release(self.name)
         if self.is_suspended():
             self.run("resume", self.name)
             stalls.end(self.name)
-        if leases and (resumed := self._root()) is not None:
-            self._unplug(_plugged(resumed))
-
-    def _without_leases(self, paths: Sequence[str], command: Sequence[str]) -> float:
-        """A pause releases the plugged leases, ``command`` takes them, and unplugging ends them."""
-        if not (folder := _lockspace()):
-            self.run(*command)
-            return 0.0
-        leases = []
-        stalls.hold(self.name)
-        try:
-            for path in paths:
-                leases.append(self._plug(folder, path))
-            began = time.monotonic()
-            try:
-                self._run_all(["suspend", self.name], command)
-            finally:
-                self._unplug(leases, ["resume", self.name])
-            return time.monotonic() - began
-        finally:
-            if (root := self._root()) is not None:
-                self.resume(root)
-
-    def _plug(self, folder: Path, path: str) -> Element:
-        key = hashlib.sha256(path.encode()).hexdigest()
-        lease = E.lease(E.lockspace(folder.name), E.key(key), E.target(path=str(folder.parent)))
-        files.opened(folder / key, "append").close()
-        try:
-            self.run("attach-device", self.name, "/dev/stdin", xml=xml_text.text_of(lease))
-        except CommandFailed as error:
-            if "' is locked" not in error.output:
-                raise
-            hint = f"a live migration releases it: salt-run kvmha.move_vm {self.name}; then repeat"
-            raise KvmhaError(f"an earlier job has left a lease on {path}", hint=hint) from None
-        return lease
-
-    def _unplug(self, leases: Sequence[Element], *then: Sequence[str]) -> None:
-        if not leases:
-            return
-        with tempfile.TemporaryDirectory() as folder:
-            paths = [f"{folder}/{number}.xml" for number in range(len(leases))]
-            for path, lease in zip(paths, leases, strict=True):
-                files.write(path, xml_text.text_of(lease))
-            self._run_all(*(["detach-device", self.name, path] for path in paths), *then)
 
     def _run_all(self, *commands: Sequence[str]) -> None:
         """One process keeps a pause short. Only a failure of the last command is raised."""
         self.run("; ".join(map(shlex.join, commands)))
-
-
-def refuse_foreign_leases() -> None:
-    """Raise Refused if virtlockd locks the disk files themselves: no device can stand for that."""
-    if uses_virtlockd(files.read(QEMU_CONF) or "") and not _lockspace():
-        hint = "set libvirt.locking to virtlockd and deploy, or stop the VM first"
-        raise Refused(f"{LOCKD_CONF} has no file_lockspace_dir", hint=hint)
-
-
-def _lockspace() -> Path | None:
-    folder = format_conf.parse(files.read(LOCKD_CONF) or "").get("file_lockspace_dir")
-    return Path(str(folder)) if folder and uses_virtlockd(files.read(QEMU_CONF) or "") else None
-
-
-def _plugged(root: Element) -> list[Element]:
-    """Return the lease devices of ``root`` that stand for one of its disk files."""
-    paths = root.xpath("devices/disk//source/@file")
-    keys = {hashlib.sha256(path.encode()).hexdigest() for path in paths}
-    return [lease for lease in root.iterfind("devices/lease") if lease.findtext("key") in keys]

@@ -18,6 +18,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.stack.vms import freezes
+from kvmha.stack.vms.bitmaps import Bitmaps
 from kvmha.stack.vms.cdrom import cdrom_boot
 from kvmha.stack.vms.domain import generation, overlays
 from kvmha.stack.vms.domain.format import Element
@@ -222,27 +223,33 @@ def _merge(machine: Machine, begun: Begun, task: Task) -> list[str]:
                 _require_off(machine)
             machine.store(root)
         elif index is not None:
-            pauses += _commit(
-                machine, live, paths, index, root, report=partial(task.advance, stage)
-            )
+            report = partial(task.advance, stage)
+            pauses.append(_commit(machine, live, chain, index, root, report=report))
         _require_merged(machine, base, path, begun)
     longest = max(pauses, default=0)
     return [f"each pause of {machine.vm.name} took at most {longest:.2f} s"] if longest else []
 
 
 def _commit(
-    machine: Machine, live: Element, paths: list[str], index: int, root: Element, *, report: OnBytes
-) -> list[float]:
-    """Merge ``paths[index]`` of the running disk ``live``; return the seconds of each pause.
+    machine: Machine,
+    live: Element,
+    chain: list[layers.Layer],
+    index: int,
+    root: Element,
+    *,
+    report: OnBytes,
+) -> float:
+    """Merge ``chain[index]`` of the running disk ``live``; return the seconds of the pause.
 
     ``root`` is the XML for afterwards.
     """
     target, uuid = overlays.target_of(live), live.xpath("string(/domain/uuid)")
-    with apparmor.committing(machine.runner, uuid, written_by(paths, index)):
-        pauses = [machine.guest.commit(target, paths, index, report)]
-        if index == 0 and machine.guest.is_ready(target):
-            pauses.append(_pivot(machine, target, root))
-    return pauses
+    guest, paths = machine.guest, [layer.path for layer in chain]
+    if chain[index].size > chain[index + 1].size:  # the commit enlarges the lower file
+        Bitmaps(machine.runner, guest.uri, guest.name).drop_damaged(target)
+    with apparmor.writing(machine.runner, uuid, written_by(paths, index)):
+        guest.commit(target, paths, index, report)
+        return _pivot(machine, target, root) if index == 0 and guest.is_ready(target) else 0.0
 
 
 def _pivot(machine: Machine, target: str, root: Element) -> float:
@@ -270,7 +277,7 @@ def _follow(machine: Machine) -> None:
         overlays.point(disk, overlays.file_of(live), overlays.format_of(live))
     if stale:
         machine.store(root)
-    machine.guest.resume(running)
+    machine.guest.resume()
 
 
 def _require_merged(machine: Machine, base: str, path: str, begun: Begun) -> None:

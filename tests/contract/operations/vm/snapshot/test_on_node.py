@@ -188,7 +188,7 @@ def test_the_oldest_snapshot_goes_while_the_guest_runs(site):
     assert node.plan_delete(site.here, "web1", "one")
     node.delete(site.here, "web1", "one")
     assert not node.plan_delete(site.here, "web1", "one")
-    assert written(site) == {1, 2, 3, 4, 5, 6} and not site.guest.root().xpath("devices/lease")
+    assert written(site) == {1, 2, 3, 4, 5, 6}
 
 
 def test_a_revert_brings_back_disks_xml_and_tpm_and_leaves_no_bitmap(site):

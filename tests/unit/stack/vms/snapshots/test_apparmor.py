@@ -24,9 +24,9 @@ def test_only_the_denial_of_the_written_file_goes_and_a_lost_tap_comes_back(tmp_
     rules, runner = tmp_path / "libvirt-1.files", Recording()
     other = DISKS.replace("disk0", "disk1")
     rules.write_text(DISKS + other + TAP)
-    with apparmor.committing(runner, "1", ["/srv/vmstore/web1/disk0.raw"]):
+    with apparmor.writing(runner, "1", ["/srv/vmstore/web1/disk0.raw"]):
         assert rules.read_text() == DISKS.rpartition("  deny")[0] + other + TAP
         rules.write_text(other)
     assert rules.read_text() == other + TAP and runner.argv[-1] == f"{tmp_path}/libvirt-1"
-    with apparmor.committing(runner, "2", ["/srv/vmstore/web1/disk0.raw"]):
+    with apparmor.writing(runner, "2", ["/srv/vmstore/web1/disk0.raw"]):
         assert list(tmp_path.iterdir()) == [rules]
