@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from kvmha.core.errors import CommandFailed, KvmhaError
+from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.stack.vms import stalls
@@ -16,10 +16,13 @@ from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.libvirt import format_virsh
 from kvmha.stack.vms.libvirt.client import SYSTEM
 from kvmha.stack.vms.libvirt.format_virsh import Block
+from kvmha.stack.vms.libvirt.migration_blockers import version_in
 from kvmha.stack.vms.libvirt.virsh import Virsh
 
 OnBytes = Callable[[int, int], None]  # takes how many are done, and of how many
 _LONGEST_PAUSE = 2.0  # seconds between polls
+# An older QEMU copies nothing in this mode while any write of the guest is in flight: d69a879bdf.
+_SYNCHRONOUS_SINCE = (7, 2)
 
 
 class Blocks(Virsh):
@@ -47,10 +50,16 @@ class Blocks(Virsh):
         """
         shallow = ["--shallow", "--reuse-external", "--format", overlays.FORMAT]
         options = shallow if overlays.layer_of(path) else ["--format", format] if format else []
-        # Otherwise a guest that writes faster than the new storage never lets the copy end.
-        options = [*options, "--synchronous-writes"]
+        if version_in(self.run("version").rpartition("QEMU")[2]) >= _SYNCHRONOUS_SINCE:
+            # Otherwise a guest that writes faster than the new storage never lets the copy end.
+            options = [*options, "--synchronous-writes"]
         self.run("blockcopy", name, target, "--dest", path, "--transient-job", *options)
-        if not self.wait(name, target, on_bytes):
+        try:
+            is_ready = self.wait(name, target, _only_gains(on_bytes))
+        except TimedOut as error:
+            hint = f"check the storage of {path}, or repeat this when {name} writes less"
+            raise TimedOut(error.message, hint=hint) from None
+        if not is_ready:
             hint = (
                 f"check whether {name} has stopped, or the filesystem of {path} is full; see: "
                 f"/var/log/libvirt/qemu/{name}.log"
@@ -124,3 +133,16 @@ class Blocks(Virsh):
     def is_paused(self, name: str) -> bool:
         """Tell whether the guest is paused."""
         return self._if_running("domstate", name).strip() == "paused"
+
+
+def _only_gains(on_bytes: OnBytes) -> OnBytes:
+    """Report a position only if less is left than ever: QEMU also counts what it copies again."""
+    best = (0, 0)
+
+    def report(done: int, total: int) -> None:
+        nonlocal best
+        if not best[0] or total - done < best[1] - best[0]:
+            best = done, total
+        on_bytes(*best)
+
+    return report
