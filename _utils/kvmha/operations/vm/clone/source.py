@@ -20,7 +20,7 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.firmware.state import FirmwareState, store_of
 from kvmha.stack.vms.guard import chains
-from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.snapshots import catalogues, checks
 from kvmha.stack.vms.snapshots.format_catalogue import Saved
 from kvmha.stack.vms.snapshots.guest import Guest
 from kvmha.stack.vms.snapshots.machine import Machine
@@ -92,8 +92,11 @@ def _snapshot(here: NodeContext, vm: Vm, saved: Saved) -> Original:
     machine = Machine(here.runner, here.cluster, vm, Guest(here.runner, here.uri, vm.name))
     root = machine.saved_xml(saved.name)
     places, found = chains.places(here.cluster, root), {}
+    current = overlays.disks(machine.stored())
     for disk in _own_disks(vm, root):
-        overlay = overlays.at_layer(disk.path, saved.layer)
+        base = checks.present_place(machine, saved.name, overlays.base_of(disk.path), current)
+        del current[base]
+        overlay = overlays.at_layer(base, saved.layer)
         found[disk] = list(chains.walk(overlay, overlays.FORMAT, places))[1:]
     sources = tuple(Source(disk, stopped.unlocked(disk, chain)) for disk, chain in found.items())
     instant = Instant(sources, "", saved.is_quiesced, domain.render(root))

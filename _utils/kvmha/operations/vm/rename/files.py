@@ -54,7 +54,11 @@ def due(runner: Runner, spec: ClusterSpec, vm: Vm) -> Rename | None:
     path = folder / f"{folder.name}.xml"
     root = domain.parse(files.read(path) or "", where=str(path))
     mounts = (it.mount for it in spec.storage.filesystems if it.mount != str(new.parent))
-    used = (mount for mount in mounts if folders.named(root, f"{mount}/{folder.name}"))
+    # After a revert, the XML lacks the pillar's newer disks until the next deployment.
+    listed = {
+        it.mount for it in spec.filesystems_of_disks(vm) if Path(it.mount, folder.name).exists()
+    }
+    used = (it for it in mounts if it in listed or folders.named(root, f"{it}/{folder.name}"))
     rename = Rename(folder.name, vm.name, vm.former_names, (str(new.parent), *used))
     if reason := refusal(Libvirt(runner), root):
         hint = f"first correct that with name: {rename.old}, and deploy"

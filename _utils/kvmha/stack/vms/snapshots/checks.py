@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from itertools import pairwise
 from pathlib import Path
 
@@ -95,10 +95,7 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
             raise Refused(text, hint=f"first delete the later snapshots: {later}")
     below = []
     for base, disk in overlays.disks(root).items():
-        moved = (path for path in current if Path(path).name == Path(base).name)
-        if not (place := base if base in current else next(moved, "")):
-            raise Refused(f"the snapshot {name} is damaged: {vm} no longer has {base}")
-        below.append((disk, current.pop(place)))
+        below.append((disk, current.pop(present_place(machine, name, base, current))))
     required = "source[@file][not(@startupPolicy='optional')]"
     for medium in root.xpath(f"devices/disk[readonly or @device='cdrom'][{required}]"):
         if not Path(overlays.file_of(medium)).exists():  # such as a seed that has left the pillar
@@ -106,6 +103,17 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
     needs = [(layer.path, _NEW_OVERLAY) for _, layer in below]
     room.require(needs, f"reverting {vm}", frees=True)
     return root, below
+
+
+def present_place(machine: Machine, name: str, base: str, current: Collection[str]) -> str:
+    """Return which of the files ``current`` is the disk ``base`` of the snapshot ``name``.
+
+    A disk with snapshots can move to another filesystem, but keeps its name.
+    """
+    moved = (path for path in current if Path(path).name == Path(base).name)
+    if place := base if base in current else next(moved, ""):
+        return place
+    raise Refused(f"the snapshot {name} is damaged: {machine.vm.name} no longer has {base}")
 
 
 def _unfit(root: Element) -> Iterator[str]:

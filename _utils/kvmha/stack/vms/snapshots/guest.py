@@ -92,7 +92,7 @@ class Guest(Virsh):
                 command += ["--base", chain[index + 1], "--keep-relative" if index else "--active"]
                 with stalls.stalling(self.name):
                     self.run(*command)
-        blocks.wait(self.name, target, on_bytes)
+            blocks.wait(self.name, target, on_bytes)
 
     def is_ready(self, target: str) -> bool:
         """Return True if a commit of the top file waits for ``pivot``."""
