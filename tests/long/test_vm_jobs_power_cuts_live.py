@@ -38,8 +38,8 @@ class Job:
 ONE, TWO = "snapshot_vm one", "snapshot_vm two"
 JOBS = {
     "create": Job((), ONE, 7, 1),
-    "delete-newest": Job((ONE,), "delete_snapshot one", 11, 0),
-    "delete-older": Job((ONE, TWO), "delete_snapshot one", 8, 1),
+    "delete-newest": Job((ONE,), "delete_snapshot one", 9, 0),
+    "delete-older": Job((ONE, TWO), "delete_snapshot one", 5, 1),
     "revert": Job((ONE, TWO), "revert_vm one", 8, 1),
     # The overlay makes the backup incremental, and that has all steps of a full one.
     "backup": Job((ONE, "backup_vm"), "backup_vm", 15, 1),

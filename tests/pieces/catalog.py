@@ -148,6 +148,8 @@ FURTHER = (
         Part(live(nas=REST), Site(pillars.on_a_nas(), mem="1536M", nas=[NFS, SMB, NFS])),
         Part(live(vm_jobs_power_cuts=REST), Site(pillars.two_linux_guests())),
     ]),
+    Piece("life", "random histories of one VM, with disk leases and AppArmor", live(histories=REST),
+          Site(pillars.lived_in(2, vm_backups={"directory": MOUNT}), nodes=2, nas=[NFS] * 2)),
     Piece("losses", "slow guests; each kind of storage fails, hangs and stalls; a lost network",
           live(slow_guests=REST, storage_loss=REST),
           Site(pillars.on_storage(pillars.DISK_OF), mem="1536M"), then=[
