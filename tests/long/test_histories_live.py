@@ -18,7 +18,7 @@ from tests.support.life.model import new_life
 
 pytestmark = pytest.mark.lab
 
-SAMPLE = (6, 12)
+SAMPLE = (40, 12)
 # The guest has nothing to boot, and so ignores a shutdown.
 _IN_THE_LAB = {"migrate": True, "params": {"shutdown_timeout": 0}, "monitor_interval": "10s"}
 _IN_THE_LAB |= {"start_timeout": "10min", "monitor_timeout": "5min"}

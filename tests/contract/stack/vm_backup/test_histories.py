@@ -22,7 +22,7 @@ from tests.support.backup_site import run
 from tests.support.life import histories
 from tests.support.life.model import NAME, new_life
 
-SAMPLE = (6, 12)
+SAMPLE = (12, 31)
 
 
 @pytest.fixture(scope="module")
