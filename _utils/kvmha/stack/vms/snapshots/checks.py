@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from itertools import pairwise
 from pathlib import Path
 
@@ -17,7 +17,6 @@ from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.guard import chains
 from kvmha.stack.vms.snapshots.format_catalogue import Begun, Saved
-from kvmha.stack.vms.snapshots.guest import refuse_foreign_leases
 from kvmha.stack.vms.snapshots.layers import Layer
 from kvmha.stack.vms.snapshots.machine import Machine
 
@@ -59,9 +58,7 @@ def before_create(machine: Machine, name: str) -> Element | None:
 
 def before_delete(machine: Machine, saved: Saved) -> None:
     """Raise KvmhaError unless ``saved`` can be merged: a full filesystem pauses all its VMs."""
-    if _settled(machine) is not None:
-        refuse_foreign_leases()
-    else:
+    if _settled(machine) is None:
         _refuse_foreign_files(machine)
     room.require(growth(machine, saved.layer), f"merging {saved.name} of {machine.vm.name}")
 
@@ -98,10 +95,7 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
             raise Refused(text, hint=f"first delete the later snapshots: {later}")
     below = []
     for base, disk in overlays.disks(root).items():
-        moved = (path for path in current if Path(path).name == Path(base).name)
-        if not (place := base if base in current else next(moved, "")):
-            raise Refused(f"the snapshot {name} is damaged: {vm} no longer has {base}")
-        below.append((disk, current.pop(place)))
+        below.append((disk, current.pop(present_place(machine, name, base, current))))
     required = "source[@file][not(@startupPolicy='optional')]"
     for medium in root.xpath(f"devices/disk[readonly or @device='cdrom'][{required}]"):
         if not Path(overlays.file_of(medium)).exists():  # such as a seed that has left the pillar
@@ -109,6 +103,17 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
     needs = [(layer.path, _NEW_OVERLAY) for _, layer in below]
     room.require(needs, f"reverting {vm}", frees=True)
     return root, below
+
+
+def present_place(machine: Machine, name: str, base: str, current: Collection[str]) -> str:
+    """Return which of the files ``current`` is the disk ``base`` of the snapshot ``name``.
+
+    A disk with snapshots can move to another filesystem, but keeps its name.
+    """
+    moved = (path for path in current if Path(path).name == Path(base).name)
+    if place := base if base in current else next(moved, ""):
+        return place
+    raise Refused(f"the snapshot {name} is damaged: {machine.vm.name} no longer has {base}")
 
 
 def _unfit(root: Element) -> Iterator[str]:
