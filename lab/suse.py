@@ -37,6 +37,7 @@ EMPTY = {
     "fence-agents-ipmilan": ("fence-agents",),
     "fence-agents-sbd": ("fence-agents",),
     "gfs2-kmp-default": (),
+    "iputils": (),
     "libvirt-daemon-plugin-lockd": ("libvirt-daemon",),
     "ocfs2-kmp-default": (),
     "ocfs2-tools-o2cb": ("ocfs2-tools",),
