@@ -149,7 +149,8 @@ def test_the_timeout_is_normal_while_a_wait_would_harm(tmp_path, cause, end, con
 def test_nobody_waits_for_a_member_that_has_not_waited(tmp_path):
     steps = """
         ip link set one arp off; ip neighbour flush dev one
-        eventually nsenter --mount --ipc --net --target $peer bash -c 'has runtime.members.1.status left'
+        on_peer() { nsenter --mount --ipc --net --target $peer bash -c "$*"; }
+        eventually on_peer has runtime.members.1.status left
         ip link set one arp on
         eventually is_free; rounds 2; show
     """
