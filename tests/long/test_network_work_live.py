@@ -43,7 +43,7 @@ def announced(story):
     end_on(story, names)
 
 
-@pytest.mark.disrupts(hosts=1)
+@pytest.mark.disrupts(hosts=1, vms=["web1"])
 def test_a_waiting_host_without_disks_resets_before_it_counts_as_fenced(story, announced):
     """The worst case: the others have their normal timeouts, and its own service hangs."""
     host = story.host_of("web1")
