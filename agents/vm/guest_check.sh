@@ -47,7 +47,7 @@ note_pass() { # starts no program, unless the guest has failed lately
     fi
 }
 
-# Tells the status and the watcher why a guest runs without passing its checks.
+# Records, for the status and the watcher, why a guest runs without passing its checks.
 leave_running() {
     local last
     enter excused "$*: not restarted"
