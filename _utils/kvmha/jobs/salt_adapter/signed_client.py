@@ -13,7 +13,7 @@ from typing import Any
 from salt.client import LocalClient
 from salt.config import client_config
 
-from kvmha.jobs.salt_adapter import commands, progress_events
+from kvmha.jobs.salt_adapter import commands, pki, progress_events
 from kvmha.jobs.salt_adapter.signatures import EXECUTOR, checker, unpacked
 from kvmha.jobs.salt_adapter.waiting import UNSIGNED, WORKING, Replies
 
@@ -66,7 +66,10 @@ class SignedJob:
         command = commands.current()
         is_look = function == "kvmha_job.look"
         rider = {"metadata": command.metadata(minions)} if command and not is_look else {}
-        job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED, **rider)
+        job: dict[str, Any] = {}
+        # For a job that no minion gets, Salt prints a complaint into the command's output.
+        if any(pki.accepted(client.opts, minion).exists() for minion in minions):
+            job = client.run_job(minions, function, kwarg=kwargs, listen=True, **_SIGNED, **rider)
         self.minions: Collection[str] = [it for it in minions if it in job.get("minions", ())]
         self._client, self._tell, self._jid = client, tell, job.get("jid")
         self._tags: tuple[str, ...] = (f"salt/job/{self._jid}/ret/",)
