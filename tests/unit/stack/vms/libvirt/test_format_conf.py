@@ -110,7 +110,8 @@ def test_what_libvirt_would_not_read_is_refused_with_its_line(text, message):
 
 
 def test_guests_on_suse_are_confined_only_by_the_setting_of_the_manual(example):
-    section = (ROOT / "docs/how-to/selinux.md").read_text().partition("## Which VMs are confined")[2]
+    page = (ROOT / "docs/how-to/selinux.md").read_text()
+    section = page.partition("## Which VMs are confined")[2]
     setting = yaml.safe_load(section.split("```")[1].removeprefix("yaml"))["kvmha"]
     host = Observed("#security_default_confined = 1\n", running=["web1"])
     assert desired_qemu_conf(load(example("lab") | {"libvirt": {}}), host) is None
