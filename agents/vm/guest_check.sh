@@ -205,6 +205,8 @@ reason_to_wait() {
         echo "it may be waiting for the cluster network"
     elif guest_waits; then
         echo "it is halted ($domstatus)"
+    elif [[ $domstatus == 'paused user' && ! -s $held ]]; then # held: by a job, which may have died
+        echo "somebody has paused it"
     elif [[ $1 == *"silent on its serial line"* && $(serial_log_is_stuck) != no ]]; then
         echo "its serial log may be unable to grow"
     elif [[ $here && $(checks_are_suspended) != no ]]; then

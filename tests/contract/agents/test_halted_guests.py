@@ -182,6 +182,16 @@ def test_only_the_pause_of_an_io_error_is_ended(host):
     host.virsh("destroy")
 
 
+def test_a_paused_guest_fails_its_check_only_if_a_job_has_left_it_so(host):
+    host.boot()
+    host.virsh("suspend")
+    host.check.write_text("#!/bin/sh\necho hung; exit 1")
+    assert host.stays("paused (user)")
+    stalls.hold(VM)
+    assert "hung" in host.fails()
+    host.virsh("destroy")
+
+
 @pytest.mark.slow
 def test_a_guest_whose_serial_log_cannot_grow_is_left_alone(host):
     host.run(["fallocate", "-o", "28M", "-l", "4M", str(host.xml.with_name("disk0.raw"))])
