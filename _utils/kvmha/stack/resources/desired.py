@@ -152,6 +152,7 @@ def _former_params(spec: ClusterSpec) -> Iterator[Former]:
             yield from (param("migration_transport", value) for value in vms.TRANSPORTS)
         elif "libvirt" not in spec.as_found:  # only the pillar's user gets the keys
             yield param("migration_user")
+            yield param("migration_speed")
 
 
 def _families(spec: ClusterSpec) -> tuple[str, ...]:

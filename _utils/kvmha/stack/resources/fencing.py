@@ -10,7 +10,7 @@ from kvmha.model.cib import FencingLevel
 from kvmha.model.cib.parts import NvSet
 from kvmha.model.cib.resources import Resource
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import SBD, FencingDevice, Sbd
+from kvmha.model.fencing import SBD, FencingDevice
 from kvmha.stack.resources.parts import op, values
 
 SBD_ID = f"fencing-{SBD}"
@@ -140,11 +140,11 @@ def _device_id(spec: ClusterSpec, name: str) -> str:
     return "watchdog" if name == SBD and spec.fencing.diskless else resource_id(name)
 
 
-def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str]]:
+def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str | None]]:
     """Yield owner, kind of set, name and value of what other circumstances had us set.
 
     That is what two nodes want, where there are more; and what SBD wants without disks, where
-    it has some, or is not used at all.
+    it has some, or is not used at all. Any wait for watchdogs goes: without SBD, Pacemaker exits.
     """
     if not timeouts.are_two(spec):
         for owner, tag, params in (
@@ -158,8 +158,7 @@ def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str]]:
         ):
             yield from ((owner, tag, name, value) for name, value in params.items())
     if not spec.fencing.diskless:
-        alone = _seconds(2 * (spec.fencing.sbd or Sbd()).watchdog_timeout)
-        yield "crm_config", "cluster_property_set", "stonith-watchdog-timeout", alone
+        yield "crm_config", "cluster_property_set", "stonith-watchdog-timeout", None
 
 
 def resource_id(name: str) -> str:

@@ -1,4 +1,4 @@
-# A watchdog that fenced alone is not waited for any longer once there are disks.
+# A watchdog that fenced alone is not waited for any longer once there are disks, whatever its timeout was.
 example: diskless
 part: fencing
 changed:

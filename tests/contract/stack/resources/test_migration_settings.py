@@ -114,3 +114,9 @@ def test_the_user_stays_where_kvmha_does_not_manage_the_keys(plan):
 def test_an_earlier_part_leaves_the_vms_alone(plan, before, after, part):
     """Only the part ``vms`` can change a parameter without a restart."""
     assert not plan(before, after, part).changes
+
+
+def test_a_limit_of_the_bandwidth_goes_with_its_key(plan):
+    found = plan({"libvirt.migration": {"bandwidth": 40}}, {})
+    assert changes(found) == {"param/migration_speed": None}
+    assert (found.disruption, found.impact) == (Disruption.NONE, ())
