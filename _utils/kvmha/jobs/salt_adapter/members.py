@@ -7,7 +7,7 @@ says of itself, its pillar included, decides nothing.
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Collection, Container, Mapping
+from collections.abc import Callable, Collection, Container, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +18,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync import authkey
 
 _FILE = "members.json"
+_FIRST_NAME = "first-name"  # of a cluster that was renamed
 _LOCKING = "locking"  # exists once a deployment has switched disk leases on
 
 
@@ -44,7 +45,7 @@ def plan(
     _refuse_foreign(config_dir, name, minions, known)
     if name != spec.cluster.name or (path.exists() and not minions <= before):
         _refuse_strangers(name, path, before, proofs)
-    changes = []
+    changes = list(_first_name(path.with_name(_FIRST_NAME), spec))
     if before != minions:
         old, new = (", ".join(sorted(ids)) or None for ids in (before, minions))
         changes.append(Change.between(f"master:members[{name}]", old, new))
@@ -93,7 +94,11 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
     if not todo:
         return
     with authkey.alone(config_dir, owner=owner):
-        if (former := folder_of(config_dir, spec)) != path.parent:
+        former = folder_of(config_dir, spec)
+        if spec.cluster.former_names:
+            first = f"{spec.cluster.first_name}\n".encode()
+            authkey.keep(former / _FIRST_NAME, first, mode=0o600, owner=owner)
+        if former != path.parent:
             if path.parent.exists():  # a backup that was taken before former_names was set
                 files.rename(path.parent, former / f"early-{secrets.token_hex(4)}")
             files.rename(former, path.parent)
@@ -129,6 +134,19 @@ def nodes(opts: Mapping[str, Any]) -> frozenset[str]:
 
 def _minions(spec: ClusterSpec) -> frozenset[str]:
     return frozenset(node.minion_id for node in spec.nodes)
+
+
+def _first_name(path: Path, spec: ClusterSpec) -> Iterator[Change]:
+    """Yield the record of the first name; raise Refused if the pillar has lost that name."""
+    recorded, first = (files.read(path) or "").strip(), spec.cluster.first_name
+    if recorded and recorded != first:
+        raise Refused(
+            f"cluster {spec.cluster.name} was first called {recorded}: its backups and its history "
+            "are kept under that name",
+            hint=f"begin cluster.former_names with {recorded}",
+        )
+    if spec.cluster.former_names and not recorded:
+        yield Change(Action.CREATE, f"master:{_FIRST_NAME}", None, first)
 
 
 def _refuse_foreign(

@@ -124,3 +124,18 @@ def test_a_renamed_cluster_keeps_its_key_and_nobody_else_gets_it_so(deploy, tmp_
     members.apply(tmp_path, cluster, members.plan(tmp_path, cluster, {}, holder(key)))
     assert (tmp_path / "kvmha/beta/authkey").read_bytes() == before and not key.exists()
     assert not members.plan(tmp_path, cluster, {}, silent)
+
+
+def test_a_renamed_cluster_must_keep_its_first_name_in_the_pillar(deploy, tmp_path, spec):
+    def rename(name, *former):
+        cluster = replace(spec(name, NODES), cluster=Cluster(name=name, former_names=former))
+        key = members.folder_of(tmp_path, cluster) / "authkey"
+        members.apply(tmp_path, cluster, members.plan(tmp_path, cluster, {}, holder(key)))
+
+    deploy("alpha", NODES)
+    rename("beta", "alpha")
+    for names in (["beta"], ["gamma", "beta"]):
+        with pytest.raises(Refused, match="begin cluster.former_names with alpha"):
+            rename(*names)
+    rename("gamma", "alpha", "beta")
+    assert members.read(tmp_path).keys() == {"gamma"}
