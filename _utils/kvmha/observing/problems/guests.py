@@ -147,7 +147,7 @@ def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
     """Yield one note for the running VMs whose guest nothing checks."""
     blind = (vm.name for vm in spec.vms if vm.heartbeat != "serial" and not vm.monitor)
     if names := [name for name in blind if snapshot.hosts(name)]:
-        hint = "set monitor or heartbeat: serial, see docs/how-to/guest-monitoring.md"
+        hint = "set monitor, see docs/how-to/guest-monitoring.md"
         yield Problem("", f"{UNCHECKED}: {some(names, _MANY)}", hint, "GUEST_UNCHECKED")
 
 

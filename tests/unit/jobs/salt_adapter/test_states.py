@@ -87,7 +87,7 @@ def test_cpu_time_fails_no_deployment_and_proves_no_guest(states, changed):
     ret = states.validated("it")
     assert (ret["result"], ret["comment"]) == (True, "web1 runs on ha-host1, guest not checked")
     (note,) = ret["plan"]["notes"]
-    assert note.startswith("guest not checked: web1 (hint: set monitor or heartbeat: serial")
+    assert note.startswith("guest not checked: web1 (hint: set monitor")
 
 
 def test_a_deployment_waits_for_a_stop_and_tells_that_the_power_was_cut(states, nodes):
