@@ -47,6 +47,7 @@ from kvmha.stack.vms import leftovers, pending_adoption
 from kvmha.stack.vms.domain import system_offers, system_vlans
 from kvmha.stack.vms.domain.desired import find
 from kvmha.stack.vms.domain.system_definition import not_done
+from kvmha.stack.vms.libvirt import security_drivers
 
 _WRITTEN = ("/etc", "/etc/corosync", "/var/lib", "/var/lib/pacemaker", "/var/cache", "/tmp")
 
@@ -169,6 +170,7 @@ def host_facts(
             *unwritable(*_WRITTEN),
             *untagged,
             *pending_adoption.problems(cluster),
+            *security_drivers.problems(cluster, minion),
         ],
         "tcp_over_links": not over_links or dlm_tcp_takes_links(runner),
         **host.facts(cluster),

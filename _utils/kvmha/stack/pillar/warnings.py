@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 from collections.abc import Iterator
 
@@ -23,6 +24,7 @@ from kvmha.stack.vm_backup.desired import filesystem_with_backups
 from kvmha.stack.vms.open_ports import open_ports
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
+_MAPPER = "/dev/mapper/"
 _DRBD = re.compile(r"/dev/drbd[\d/_]")
 _LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s
 _STOP_WITH_AGENT = 90_000  # the 60 s of ``_stops``, and time to shut down
@@ -33,7 +35,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
     checks = (
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
-        *(fencing_loop, path_warnings, _backups, _drbd, implied_pins, _too_large),
+        *(fencing_loop, path_warnings, _aliases, _backups, _drbd, implied_pins, _too_large),
     )
     return [problem for check in checks for problem in check(spec)]
 
@@ -87,6 +89,20 @@ def _names(spec: ClusterSpec) -> Iterator[Problem]:
             message = f"{path} is numbered per node, and may be a different disk on another node"
             hint = "give the disk a name in storage.multipath.aliases"
             yield Problem(place, message, hint, "DEVICE_COUNTED")
+
+
+def _aliases(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn of a name that resembles an unused alias. Only the hosts know their other maps."""
+    named = list(devices(spec))
+    aliases = {alias.name for alias in spec.storage.multipath.aliases}
+    unused = aliases - {path.removeprefix(_MAPPER) for _, path in named}
+    for place, path in named:
+        name = path.removeprefix(_MAPPER)
+        if name != path and not name.startswith(tuple(aliases)):  # nor a partition of one
+            for alias in difflib.get_close_matches(name, unused, n=1):
+                message = f"{path} is not in storage.multipath.aliases"
+                hint = f"did you mean {_MAPPER}{alias}, which nothing uses?"
+                yield Problem(place, message, hint, "ALIAS_UNKNOWN")
 
 
 def _consent(spec: ClusterSpec) -> Iterator[Problem]:

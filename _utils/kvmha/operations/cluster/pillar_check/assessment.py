@@ -279,6 +279,10 @@ def _paths(spec: ClusterSpec) -> _Findings:
     elif targets:
         seconds = timeouts.path_failover(spec) // 1000
         yield _Finding(_SURVIVES, f"the loss of one iSCSI path: I/O waits up to {seconds} s")
+    elif has_multipath:
+        seconds = timeouts.path_failover(spec) // 1000
+        text = f"the loss of one path to a disk that has several: I/O waits up to {seconds} s"
+        yield _Finding(_SURVIVES, text)
 
 
 def _guests(spec: ClusterSpec) -> _Findings:

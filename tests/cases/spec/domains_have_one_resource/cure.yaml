@@ -1,0 +1,1 @@
+vms[0].name: web2
