@@ -5,11 +5,12 @@ Change a group or a volume from one node only, while Pacemaker runs the locking 
 
 from typing import Any
 
+from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
 from kvmha.stack.pillar import load_own
-from kvmha.stack.storage.lvm import conf, lvm
+from kvmha.stack.storage.lvm import conf, devices_file, lvm
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
@@ -28,7 +29,8 @@ def config_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' clvm.config_plan
     """
-    return conf.plan_config(load_own(__pillar__, spec)).to_dict()
+    cluster = load_own(__pillar__, spec)
+    return Plan.joined((conf.plan_config(cluster), devices_file.plan(Runner(), cluster))).to_dict()
 
 
 @user_errors
@@ -36,7 +38,7 @@ def config_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
     """Write the locking settings and the device filter to this node's lvm.conf.
 
     Safe at any time: the resource agents set the same values when they start. Comments and other
-    settings are kept.
+    settings are kept. If LVM has a devices file, the disks of the volume groups are added to it.
 
     :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
     :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
@@ -48,7 +50,12 @@ def config_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' clvm.config_apply
     """
-    return conf.apply_config(load_own(__pillar__, spec), expect).to_dict()
+    cluster, runner = load_own(__pillar__, spec), Runner()
+    plan = Plan.joined((conf.plan_config(cluster), devices_file.plan(runner, cluster)))
+    plan.refuse_stale(expect)
+    conf.apply_config(cluster)
+    devices_file.apply(runner, cluster)
+    return plan.to_dict()
 
 
 @user_errors

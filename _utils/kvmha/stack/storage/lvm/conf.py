@@ -25,12 +25,11 @@ def plan_config(spec: ClusterSpec, root: Path = _ROOT) -> Plan:
     return desired_conf.plan_config(spec, text, _observe(spec, root))
 
 
-def apply_config(spec: ClusterSpec, expect: str | None = None, root: Path = _ROOT) -> Plan:
-    """Edit lvm.conf, keeping its comments and other settings. Raises StalePlan."""
+def apply_config(spec: ClusterSpec, root: Path = _ROOT) -> Plan:
+    """Edit lvm.conf, keeping its comments and other settings."""
     config = files.below(root, CONFIG)
     text, host = files.read(config), _observe(spec, root)
     plan = desired_conf.plan_config(spec, text, host)
-    plan.refuse_stale(expect)
     if plan:
         files.write(config, format_conf.edit(text or "", desired_conf.settings(spec, text, host)))
     return plan

@@ -21,7 +21,7 @@ from kvmha.operations.cluster.config_backup import lvm as lvm_backup
 from kvmha.operations.deployment import preflight
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
-from kvmha.stack.storage.lvm import conf, lvm
+from kvmha.stack.storage.lvm import conf, devices_file, lvm
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
 from kvmha.stack.storage.lvm import format_report as lvm_report
 from tests.support.real import disks
@@ -252,3 +252,19 @@ def test_a_backup_brings_back_a_removed_volume_but_never_drops_a_newer_one(pair)
     assert "is not restored" in lvm_backup.plan(runner, "saved", saved).notes[0]
     lvm_backup.apply(runner, "saved", saved)
     assert lvm_backup.read(runner, "saved") == before
+
+
+def test_the_disks_of_a_group_are_added_to_a_devices_file_that_exists(pair, spec, tmp_path):
+    disks.run("vgcreate", "vg-vms", os.path.realpath(pair[0]))  # as on another host
+    settings = {"devices/use_devicesfile": "1", "global/use_lvmlockd": "1"}
+    (tmp_path / "lvm.conf").write_text(lvm_conf.edit("", settings))
+    listed = tmp_path / "devices/system.devices"
+    devices_file.apply(Runner(), spec())
+    assert not listed.exists() and not devices_file.plan(Runner(), spec())
+
+    listed.parent.mkdir(exist_ok=True)
+    listed.touch()
+    assert lvm.read(Runner()).group("vg-vms") is None
+    assert len(devices_file.plan(Runner(), spec()).changes) == 2
+    devices_file.apply(Runner(), spec())
+    assert lvm.read(Runner()).group("vg-vms") and not devices_file.plan(Runner(), spec())
