@@ -289,8 +289,20 @@ class Lab:
         suspend = ["dmsetup", "suspend", "--nolockfs", "--noflush", f"lab-{disk}"]
         self.node(node).run(suspend)
 
+    def disk_refuse_writes(self, node: str, disk: str) -> None:
+        """Fail a node's writes to a shared disk, until :meth:`disk_heal` or its next boot.
+
+        It needs the packaged kernel, which has dm-flakey.
+        """
+        _check_disk(disk)
+        name, flakey = f"lab-{disk}", "s/linear.*/& 0 3600 1 error_writes/; s/linear/flakey/"
+        self.node(node).run(
+            f"dmsetup table {name} | sed '{flakey}' | dmsetup load {name} && "
+            f"dmsetup resume --nolockfs --noflush {name}"
+        )
+
     def disk_heal(self, node: str, disk: str) -> None:
-        """End :meth:`disk_fail` and :meth:`disk_hang`; I/O that waited is then done."""
+        """End each fault of a disk; I/O that waited is then done."""
         self._switch_disk(node, disk, failed=False)
 
     def disk_grow(self, node: str, disk: str) -> None:

@@ -34,6 +34,20 @@ def test_it_comes_with_tls(story):
     assert "Nothing to change" in run(story, "plan")
 
 
+@pytest.mark.disrupts(hosts=1)
+def test_one_host_keeps_quorum_when_the_other_loses_power(story):
+    lost = story.host_of("web1")
+    (left,) = (node for node in story.nodes[:2] if node.name != lost)
+    since = left.run("date +@%s").stdout.strip()
+    story.lab.off(lost)
+    story.until(lambda: story.running("web1", [left.name]))
+    assert "non-primary component" not in left.run(f"journalctl -u corosync -S {since}").stdout
+    story.lab.on(lost)
+    story.until(lambda: story.succeeds(lost, "mountpoint -q /srv/vmstore"))
+    left.run("crm_resource --wait")
+    story.lab.wait_minions()
+
+
 def test_algorithm_and_heuristics_change(story):
     with edited(story) as pillar:
         device = pillar["corosync"]["quorum"]["device"]

@@ -156,6 +156,7 @@ FURTHER = (
           Site(pillars.on_storage(pillars.DISK_OF), mem="1536M"), then=[
         Part(live(network_loss=["outage", "announced", "the_drill"]),
              Site(pillars.on_both_filesystems(3), kernel="compiled")),
+        Part(live(write_errors=REST), Site(pillars.without_serial_logs(), nodes=2)),
     ]),
 
     Piece("iscsi", "a deployment on iSCSI; paths fail; the array stalls; the SAN's states",

@@ -160,6 +160,16 @@ def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) 
     return cluster(3, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=_EAGER)
 
 
+def without_serial_logs() -> Pillar:
+    """Return two nodes, with a Linux guest on a LUN and a boot sector in a file.
+
+    As by default, neither has its console's log on the cluster filesystem.
+    """
+    vms = [_linux("lun1", 1, {"device": f"{DISK}raw", "size": "64MiB"}), _boot_sector("ocfs1")]
+    vms = [vm | {"heartbeat": "cpu"} for vm in vms]
+    return cluster(2, _DEFAULT_SBD, storage={"filesystems": [_STORE]}, libvirt=_LIBVIRT, vms=vms)
+
+
 def on_both_filesystems(members: int) -> Pillar:
     """Return a boot sector on OCFS2 on the first host, and one on GFS2 on the second."""
     storage = {"filesystems": [_STORE, GFS2 | {"name": "gfs", "mount": "/srv/gfs"}]}
