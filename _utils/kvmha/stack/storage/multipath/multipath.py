@@ -71,11 +71,11 @@ def apply(runner: Runner, spec: ClusterSpec, todo: Plan) -> None:
         texts = _texts()
         desired = unhidden(desired_conf(spec, texts, _maps_below(spec)), texts, disk_paths())
         write(runner, multipath_format.edit(texts[FILE], desired))
+    services.apply(runner, todo)  # loads the kernel module, without which ``multipath -a`` fails
     if added := [it.removeprefix(_ADD) for it in addresses if it.startswith(_ADD)]:
         for wwid in added:
             runner.run(["multipath", "-a", wwid])
         _reconfigure(runner)
-    services.apply(runner, todo)
     initrd.apply(runner, todo)
 
 
