@@ -11,6 +11,7 @@ from pathlib import Path
 from lxml import etree
 
 from kvmha.stack.agents import state
+from kvmha.stack.vms.libvirt import migration_routes as routes
 from tests.sweep.host import DISK, KILLED, NOT_RUNNING, VM, Host
 from tests.sweep.machine import Answer, Call
 from tests.sweep.namespaces import mount, write
@@ -205,6 +206,14 @@ def migrate(host: Host, outcome: str) -> None:
         host.expect(libvirt.has_arrived, "migrate_to succeeds, and the VM has not left")
         host.end_fault()
     _notices_a_crash(host)
+
+
+@scenario()
+def migration_routed(host: Host) -> None:
+    """No fault may send the guest's memory unencrypted."""
+    write(state.ROUTES, routes.text([routes.Route(TARGET, "192.0.2.2", 49215, 94, 2, routes.TLS)]))
+    migrate(host, "arrives")
+    host.expect(not host.libvirt.sent_in_clear, "the guest's memory is sent unencrypted")
 
 
 @scenario()

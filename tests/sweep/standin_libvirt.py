@@ -42,6 +42,7 @@ class StandinLibvirt:
         self.state = ""  # and its reason; empty without a domain
         self.is_masked = self.hangs = self.hangs_in_create = False
         self.guest_works = True
+        self.sent_in_clear = False
         self.migration = "arrives"  # or: is refused, breaks off (during the hand-over), stalls
         self.sent = 0
         self.has_arrived = False
@@ -113,6 +114,7 @@ class StandinLibvirt:
             yield float(call.option("--timeout") or "inf")
             return Answer("event loop timed out\nevents received: 0\n", 1)
         if verb == "migrate" and self.state:
+            self.sent_in_clear |= "--tls" not in words
             return (yield from self._migrate())
         return self._at_once(verb, words)
 
@@ -131,6 +133,7 @@ class StandinLibvirt:
         answers = _CONSTANT | {
             "create": _error("Requested operation is not valid: domain 'web1' is already active"),
             "domstate": Answer(f"{state} ({reason})\n" if "--reason" in words else f"{state}\n"),
+            "migrate-getspeed": Answer("8796093022207\n"),
             "dumpxml": Answer(XML.read_text()),
             "domjobinfo": Answer(f"Job type: {job if self.sent else 0}\n"),
             "domtime": Answer(f"Time: {BOOTED}\n") if self.guest_works else silent,
