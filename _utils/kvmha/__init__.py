@@ -8,4 +8,4 @@ if sys.version_info < (3, 10):  # noqa: UP036
     # Salt passes over an ImportError quietly; the syntax of the other files would fill its log.
     raise ImportError("kvmha needs Python 3.10 or newer")
 
-__path__.append(f"{__path__[0]}/compat/former")
+__path__.append(f"{__path__[0]}/upgrades/former_modules")

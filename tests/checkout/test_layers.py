@@ -26,7 +26,7 @@ OUTSIDE = {
 }
 # In these folders, only ``system_*.py`` and ``on_*.py`` may do that. Elsewhere, ROLES may not.
 DECIDING = """
-    core model model/* stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
+    core model model/* upgrades stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
     stack/resources stack/resources/agents stack/resources/rules
     observing/facts observing/problems observing/views observing/views/page
     operations/deployment operations/drills operations/drills/report
@@ -39,7 +39,7 @@ DECISIONS = """
     stack/notifications/state stack/storage/multipath/renames
     stack/resources/transition/outcome stack/resources/transition/steering
     operations/cli/arguments operations/cluster/filesystem_removal/uses
-    operations/cluster/config_backup/objects operations/cluster/config_backup/older_cib
+    operations/cluster/config_backup/objects
     operations/cluster/first_pillar/questions operations/cluster/pillar_check/assessment
     operations/cluster/watch/frame operations/cluster/watch/watch operations/vm/adoption/verdict
     operations/vm/migration/joining operations/vm/rename/substitution
@@ -160,7 +160,7 @@ def test_decisions_do_no_io():
 
 def test_only_folders_of_decisions_use_the_prefix_system():
     deciding = {folder for pattern in DECIDING for folder in LIBRARY.glob(pattern)}
-    released = {LIBRARY / "notifications", *LIBRARY.glob("compat/former/*")}
+    released = {LIBRARY / "notifications", *LIBRARY.glob("upgrades/former_modules/*")}
     marked = {path.parent for path in LIBRARY.rglob("system*.py")}
     assert marked - released <= deciding
 

@@ -15,7 +15,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.secrets import without_secrets
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.first_release import as_it_was_read
+from kvmha.upgrades.failover_proofs import as_it_was_read
 
 
 @immutable

@@ -6,13 +6,13 @@ import pytest
 
 from kvmha.core.plan import Disruption
 from kvmha.core.xml_text import text_of
-from kvmha.operations.cluster.config_backup import older_cib
 from kvmha.stack.pacemaker.cib import marks, read, versions
 from kvmha.stack.pacemaker.cib.document import KEEP, parse
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired
 from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.resources.shorthands import PARTS
+from kvmha.upgrades import cib_backups
 from tests.contract.stack.resources.test_system_removal import Reading
 from tests.support.real.simulated import Simulated
 
@@ -68,7 +68,7 @@ def test_a_backup_from_before_the_default_restarts_nothing(example, changed, tmp
     new.happens()
     root = parse(new.text)
     current, saved = root.find("configuration"), parse(old.text).find("configuration")
-    older_cib.upgrade(saved, current)
+    cib_backups.upgrade(saved, current)
     versions.restore(current, saved)
     assert not versions.diff(parse(new.text).find("configuration"), root.find("configuration"))
     new.text = text_of(root)

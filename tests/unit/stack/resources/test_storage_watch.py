@@ -6,12 +6,12 @@ import pytest
 from lxml.builder import E
 
 from kvmha.model import timeouts
-from kvmha.operations.cluster.config_backup import older_cib
 from kvmha.stack.pacemaker.cib import document, merge, versions
 from kvmha.stack.pillar import load
 from kvmha.stack.resources.agents import switch
 from kvmha.stack.resources.desired import build
 from kvmha.stack.resources.storage_watch import Watched, needed_by, watched
+from kvmha.upgrades import cib_backups
 from tests.conftest import ROOT
 from tests.pieces.pillars import DISK, DISK_OF, on_storage, xfs_on_a_volume
 
@@ -100,7 +100,7 @@ def test_a_backup_from_before_the_agents_is_restored_with_them(example):
     desired = build(load(example("lab")), "external/sbd")
     current = document.parse(merge.edit(RELEASED.read_text(), desired)[0]).find("configuration")
     saved = document.parse(RELEASED.read_text())
-    older_cib.upgrade(saved.find("configuration"), current)
+    cib_backups.upgrade(saved.find("configuration"), current)
     versions.restore(current, saved.find("configuration"))
     changes = merge.edit(document.xml_text.text_of(current.getparent()), desired)[1]
     assert [change for change in changes if "fencing" not in change.address] == []

@@ -21,7 +21,7 @@ from kvmha.core.typed_values import duration_of
 from kvmha.core.wait import eventually
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
-from kvmha.operations.cluster.config_backup import lvm, older_cib
+from kvmha.operations.cluster.config_backup import lvm
 from kvmha.operations.cluster.config_backup import objects as backup
 from kvmha.operations.cluster.config_backup.reading import NodeConfig, read
 from kvmha.stack.corosync import corosync, diff, started_with
@@ -51,6 +51,7 @@ from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.lock import holder
 from kvmha.stack.vms.snapshots import layers
 from kvmha.stack.vms.tasks.record import is_blocking
+from kvmha.upgrades import cib_backups
 
 _OF_ALL = re.compile(
     r"corosync\.conf:(nodelist\.node\[|quorum\.device|totem\.crypto_(cipher|hash))"
@@ -296,7 +297,7 @@ def _restore(configuration: Any, saved: str, only: str) -> None:
     """A backup from before kvmha had agents must not take them from the VMs: they would restart."""
     former = xml_text.parse(saved, "cib")
     steering.forget(former)
-    older_cib.upgrade(former, configuration)
+    cib_backups.upgrade(former, configuration)
     versions.restore(configuration, former, only)
 
 

@@ -6,7 +6,6 @@ import pytest
 from lxml.builder import E
 
 from kvmha.core.xml_text import text_of
-from kvmha.operations.cluster.config_backup import older_cib
 from kvmha.operations.deployment import outline
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Line
 from kvmha.stack.pacemaker.cib import document as cib
@@ -14,6 +13,7 @@ from kvmha.stack.pacemaker.cib import merge, settings, versions
 from kvmha.stack.pacemaker.cib.read import Reading
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired, retries
+from kvmha.upgrades import cib_backups
 
 NAME = "migration-threshold"
 
@@ -84,7 +84,7 @@ def test_old_failures_drive_no_vm_off_its_host(deploy, older):
 
 def test_an_older_backup_keeps_the_retries(deploy, older):
     current, saved = (root := deploy()).find("configuration"), older.find("configuration")
-    older_cib.upgrade(saved, current)
+    cib_backups.upgrade(saved, current)
     versions.restore(current, saved)
     assert {"vm-db1", "dlm", "vip-ap"} <= retries.retried(root)
     deploy(root)

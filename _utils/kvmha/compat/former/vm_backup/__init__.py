@@ -1,1 +1,0 @@
-"""See ``kvmha.compat.former``."""

@@ -1,0 +1,1 @@
+"""Conversions of data that earlier releases stored: docs/reference/stored-formats.md."""

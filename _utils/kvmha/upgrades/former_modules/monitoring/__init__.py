@@ -1,0 +1,1 @@
+"""See ``kvmha.upgrades.former_modules``."""
