@@ -13,7 +13,6 @@ write_migration_marker() { write_file "$migrating" "$$"$'\n'"$1"$'\n'"$recovery"
 is_migrating() { # or recovering from a failed migration
     local lines
     mapfile -t lines 2> /dev/null < "$migrating" || return
-    if ((${#lines[@]} == 2)); then return 0; fi # version 1.1 does not name its recovery
     is_alive "${lines[0]}" || is_alive "${lines[2]}"
 }
 

@@ -1,19 +1,20 @@
 """A failover that an earlier release proved stays proven until the pillar changes.
 
-``proofs/RELEASE.json`` has what the code of that release makes of each pillar in this folder. If a
-new pillar key fails this test, add it to ``_LATER`` in ``model/first_release.py``.
+``proofs/RELEASE.json`` has the proof that this release wrote for each pillar in this folder.
 """
 
 from __future__ import annotations
 
 import json
+from dataclasses import asdict
 from pathlib import Path
 
 import pytest
 import yaml
 
-from kvmha.stack.fencing.failover_result import doubts
+from kvmha.stack.fencing.failover_result import doubts, without_defaults
 from kvmha.stack.pillar import load
+from kvmha.upgrades.failover_proofs import hashed_sections
 
 HERE = Path(__file__).parent
 CASES = [
@@ -30,3 +31,14 @@ def test_proof_holds_until_the_pillar_changes(pillar, proof, changed):
     for change in ({"corosync.token": "9s"}, {"storage.failover.enabled": False}):
         (doubt,) = doubts(load(changed(document, change)), {"db1": proof})
         assert "is out of date" in doubt.message
+
+
+def test_a_new_pillar_key_needs_no_entry_and_counts_once_it_is_configured():
+    spec = load(yaml.safe_load((HERE / "proven.sls").read_text())["kvmha"])
+    sections = {"corosync": asdict(spec.corosync)}
+    configured = {"corosync": without_defaults(spec.corosync)}
+    before = hashed_sections(sections, configured)
+    sections["corosync"]["interfaces"][0]["timeout"] = 5  # an old name, but of another section
+    assert hashed_sections(sections, configured) == before
+    configured["corosync"]["interfaces"][0]["timeout"] = 5
+    assert hashed_sections(sections, configured) != before

@@ -1,4 +1,8 @@
-"""A backup of the CIB that predates kvmha's agents, retries, or live migration by default."""
+"""Configuration backups whose CIB predates kvmha's agents, retries, or live migration by default.
+
+Each function copies the missing objects from the ``current`` configuration to the ``saved`` one.
+The IDs and attribute names here are stored in clusters, and therefore never change.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +10,19 @@ import copy
 from typing import Any
 
 from kvmha.core.names import VM_PREFIX
-from kvmha.stack.pacemaker.cib import thresholds
-from kvmha.stack.pacemaker.cib.document import KEEP
-from kvmha.stack.resources import fencing
-from kvmha.stack.resources.agents import switch
 
-_RULE = f"constraints/rsc_location[starts-with(@id, '{KEEP}')]"
+_WRAPPED = (
+    "resources//primitive"
+    "[@type='VirtualDomain' or @type='Filesystem' or @type='controld' or @type='lvmlockd']"
+)
+_VM_PARAMETERS = (
+    "instance_attributes/nvpair"
+    "[@name='shutdown_timeout' or @name='reboot_timeout' or @name='storage']"
+)
+_THRESHOLD = "meta_attributes/nvpair[@name='migration-threshold']"
+_DEFAULT_THRESHOLD = f"{_THRESHOLD}[@id=concat(../../@id, '-default-threshold')][@value='3']"
+_ANY_THRESHOLD = f"(ancestor-or-self::* | ancestor::configuration/rsc_defaults)/{_THRESHOLD}"
+_RULE = "constraints/rsc_location[starts-with(@id, 'location-keep-vms')]"
 _LIMITS = "crm_config/*/nvpair[@name='migration-limit' or @name='shutdown-escalation']"
 _RECHECK = "crm_config/*/nvpair[@name='cluster-recheck-interval']"
 _TRANSPORT = "instance_attributes/nvpair[@name='migration_transport']"
@@ -21,21 +32,55 @@ _ALLOWED = "meta_attributes/nvpair[@name='allow-migrate']"
 
 
 def upgrade(saved: Any, current: Any) -> None:
-    """Add them to the ``saved`` configuration, as the ``current`` one has them."""
+    """Add kvmha's newer resources and settings to a ``saved`` configuration that lacks them."""
     _add_intervals(saved, current)
-    switch.upgrade(saved, current)
+    _add_agents(saved, current)
+    _add_watches(saved, current)
     _add_migration(saved, current)
     _add_retries(saved, current)
 
 
 def _add_intervals(saved: Any, current: Any) -> None:
-    """Add the intervals at which a failed fencing and a stateful merge are taken up."""
+    """Add the intervals for retrying a failed fencing, and for monitoring DLM."""
     if not saved.xpath(_RECHECK):
-        _take(saved, current, f"{_RECHECK}[@value='{fencing.RECHECK}']")
+        _copy_over(saved, current, f"{_RECHECK}[@value='2min']")
     dlm = "resources//primitive[@type='controld'][@provider=$provider]"
     for old in saved.xpath(dlm, provider="pacemaker"):
-        for model in current.xpath(dlm, provider=switch.OURS):
-            _take(old, model, "operations/op[@name='monitor']")
+        for model in current.xpath(dlm, provider="kvmha"):
+            _copy_over(old, model, "operations/op[@name='monitor']")
+
+
+def _add_agents(saved: Any, current: Any) -> None:
+    """Replace the distribution's resource agents by kvmha's, where the cluster uses those."""
+    ours = {it.get("id"): it for it in current.xpath(f"{_WRAPPED}[@provider='kvmha']")}
+    for primitive in saved.xpath(f"{_WRAPPED}[@provider='heartbeat' or @provider='pacemaker']"):
+        if (model := ours.get(primitive.get("id"))) is not None:
+            primitive.set("provider", "kvmha")
+            if primitive.get("type") == "VirtualDomain":
+                _add_vm_parameters(primitive, model)
+
+
+def _add_vm_parameters(primitive: Any, model: Any) -> None:
+    primitive.find("instance_attributes").extend(map(copy.deepcopy, model.xpath(_VM_PARAMETERS)))
+    for timeout in model.xpath("operations/op[@name='stop']/@timeout"):
+        for stop in primitive.iterfind("operations/op[@name='stop']"):
+            stop.set("timeout", timeout)
+
+
+def _add_watches(saved: Any, current: Any) -> None:
+    """Add the clones that watch storage and uplinks, and the rules that avoid sick hosts."""
+    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
+    rules += " | constraints/rsc_location[starts-with(@id, 'location-avoid-sick-hosts')]"
+    watch = "resources/clone[primitive/@type=$kind]"
+    if not saved.xpath(watch, kind="UplinkWatch"):
+        rules += " | constraints/rsc_location[starts-with(@id, 'location-uplink-')]"
+    for kind in ("StorageWatch", "UplinkWatch"):
+        if not saved.xpath(watch, kind=kind):
+            saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch, kind=kind)))
+    known = set(saved.xpath(".//@id"))
+    for location in current.xpath(rules):
+        if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
+            saved.find("constraints").append(copy.deepcopy(location))
 
 
 def _add_retries(saved: Any, current: Any) -> None:
@@ -45,31 +90,32 @@ def _add_retries(saved: Any, current: Any) -> None:
         return
     saved.find("resources").extend(map(copy.deepcopy, current.xpath(clone)))
     ours = {
-        vm.get("id"): thresholds.defaults_of(vm) for vm in current.iterfind("resources//primitive")
+        vm.get("id"): vm.xpath(_DEFAULT_THRESHOLD)
+        for vm in current.iterfind("resources//primitive")
     }
     for vm in saved.findall("resources//primitive"):
-        if (pairs := ours.get(vm.get("id"))) and not thresholds.applicable(vm):
-            for home in vm.xpath(thresholds.HOME)[:1]:
+        if (pairs := ours.get(vm.get("id"))) and not vm.xpath(_ANY_THRESHOLD):
+            for home in vm.xpath("meta_attributes[@id][not(rule)]")[:1]:
                 home.extend(map(copy.deepcopy, pairs))
 
 
 def _add_migration(saved: Any, current: Any) -> None:
-    """Add today's migration settings to such a configuration: without them, VMs would restart."""
+    """Add the settings for live migration: without them, a restore would restart VMs."""
     if saved.xpath(_RULE) or not current.xpath(_RULE):
         return
     known = {None, *saved.xpath("resources//primitive/@id")}
     rules = (rule for rule in current.xpath(_RULE) if rule.get("rsc") in known)
     saved.find("constraints").extend(map(copy.deepcopy, rules))
-    _take(saved, current, _LIMITS)
+    _copy_over(saved, current, _LIMITS)
     today = {vm.get("id"): vm for vm in current.xpath(f"resources//primitive[{_TRANSPORT}]")}
     for vm in saved.xpath(f"resources//primitive[starts-with(@id, '{VM_PREFIX}')]"):
         if (model := today.get(vm.get("id"))) is not None:
-            _take(vm, model, _OPERATIONS)
+            _copy_over(vm, model, _OPERATIONS)
             if not vm.xpath(_TRANSPORT):
-                _take(vm, model, f"{_SETTINGS} | {_ALLOWED}")
+                _copy_over(vm, model, f"{_SETTINGS} | {_ALLOWED}")
 
 
-def _take(saved: Any, current: Any, path: str) -> None:
+def _copy_over(saved: Any, current: Any, path: str) -> None:
     """Copy the elements at ``path``, in place of those with the same name."""
     old = {element.get("name"): element for element in saved.xpath(path)}
     for element in current.xpath(path):

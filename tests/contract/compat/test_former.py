@@ -61,7 +61,6 @@ def set_up_watcher(root):
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        ("kvmha.command.system_main --help", "start-vm"),
         ("kvmha.monitoring.system /nowhere.json", "kvmha_metrics.managed"),
         ("kvmha.vm_backup.system_timer /nowhere.json", "kvmha_vm_backups"),
     ],

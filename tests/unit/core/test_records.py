@@ -383,6 +383,12 @@ def test_the_page_has_each_file_and_namespace_of_the_code_and_no_other():
     assert listed - known == {"CLUSTER.json", "ID.json", "TIME.json"}
 
 
+def test_the_page_has_each_conversion_and_no_other():
+    section = PAGE.partition("## Conversions")[2].partition("\n## ")[0]
+    modules = {path.stem for path in (ROOT / "_utils/kvmha/upgrades").glob("[a-z]*")}
+    assert set(re.findall(r"^\| `(\w+)`", section, re.MULTILINE)) == modules
+
+
 def test_each_json_file_on_the_page_has_test_data():
     like_others = {"former.json", "/run/kvmha/drill/healed.json"}
     listed = {row for row in ROWS if row.endswith(".json")} - like_others

@@ -299,7 +299,6 @@ measure_rest() { # resource; fails during an action
 claim_precedence() { # resource, plan, harm
     local entry is_lower last=${pushed[$1]}
     if [[ $1 != vm-* ]] || ! has_action "$2" "start $1"; then return 1; fi
-    if [[ ! $last ]]; then read -r last 2> /dev/null < "$dir/$1.pushed"; fi # an older agent's
     if [[ $last ]] && ((now - last < memory)); then return 1; fi
     for entry in $3; do
         if [[ $entry != *:vm-* ]]; then return 1; fi
@@ -4298,7 +4297,6 @@ write_migration_marker() { write_file "$migrating" "$$"$'\n'"$1"$'\n'"$recovery"
 is_migrating() { # or recovering from a failed migration
     local lines
     mapfile -t lines 2> /dev/null < "$migrating" || return
-    if ((${#lines[@]} == 2)); then return 0; fi # version 1.1 does not name its recovery
     is_alive "${lines[0]}" || is_alive "${lines[2]}"
 }
 

@@ -1,4 +1,4 @@
-"""What a failover showed, of which cluster, and whether a run may show it by itself."""
+"""The result of a failover test, and whether it is still valid for the pillar."""
 
 from __future__ import annotations
 
@@ -15,16 +15,15 @@ from kvmha.core.immutable import immutable
 from kvmha.core.secrets import without_secrets
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
-from kvmha.upgrades.failover_proofs import as_it_was_read
 
 
 @immutable
 class FailoverResult:
-    """A VM that came back: on which host, and the seconds of each part.
+    """A passed failover test: the VM's new host, and the seconds that each phase took.
 
     ``detection`` ends when the survivors have lost the node, ``fencing`` when it is certain
     to be off, ``start`` when the VM is started elsewhere. Each begins where the one before ended,
-    and ``seconds`` is their sum. ``parts`` names what the pillar said then (see ``parts``);
+    and ``seconds`` is their sum. ``parts`` has the hash of each pillar section at that time;
     ``date`` is the day in UTC. The seconds do not include the boot of a guest without ``monitor``;
     ``guest`` says whether it answered afterwards, and is empty where that was not recorded.
     """
@@ -54,27 +53,29 @@ _PARTS = ("cluster", "nodes", "corosync", "fencing", "storage")
 
 
 def fingerprint(spec: ClusterSpec) -> str:
-    """Return a name for what a failover depends on: hosts, membership, fencing and storage.
+    """Return a hash of the settings for hosts, membership, fencing and storage.
 
-    What runs on them is left out: an edit of a virtual machine makes no proof old.
+    VMs are left out, so editing one does not invalidate a proof.
     """
-    return _name(parts(spec))
+    return _hash(parts(spec))
 
 
 def _first_fingerprint(spec: ClusterSpec) -> str:
-    """Return the name that release 6571236 gave the same; its proofs have no ``parts``."""
+    """Return the fingerprint as release 6571236 computed it; its proofs have no ``parts``."""
+    from kvmha.upgrades.failover_proofs import hashed_sections  # noqa: PLC0415 - ADR 80
+
     whole = asdict(spec)
-    said = {part: without_defaults(getattr(spec, part)) for part in _PARTS}
-    return _name(as_it_was_read({part: whole[part] for part in _PARTS}, said))
+    configured = {part: without_defaults(getattr(spec, part)) for part in _PARTS}
+    return _hash(hashed_sections({part: whole[part] for part in _PARTS}, configured))
 
 
 def parts(spec: ClusterSpec) -> dict[str, str]:
-    """Return a name for each part of the pillar that a failover depends on.
+    """Return a hash of each pillar section that a failover depends on.
 
-    Passwords and defaults do not count: a release with new keys makes no proof old.
+    Passwords and defaults do not count: a release with new keys invalidates no proof.
     """
     sections = {part: without_defaults(getattr(spec, part)) for part in _PARTS}
-    return {part: _name(without_secrets(value, part)) for part, value in sections.items()}
+    return {part: _hash(without_secrets(value, part)) for part, value in sections.items()}
 
 
 def without_defaults(value: Any) -> Any:
@@ -92,7 +93,7 @@ def without_defaults(value: Any) -> Any:
     return data
 
 
-def _name(value: Any) -> str:
+def _hash(value: Any) -> str:
     text = json.dumps(value, sort_keys=True, default=str)
     return hashlib.sha256(text.encode()).hexdigest()[:16]
 
@@ -104,12 +105,12 @@ def vm_to_prove(spec: ClusterSpec) -> str:
 
 
 def command(spec: ClusterSpec) -> str:
-    """Return what to type for a new proof."""
+    """Return the command that runs a new failover test."""
     return f"salt-run kvmha.prove_failover confirm={spec.cluster.name}"
 
 
 def readable(proofs: Mapping[str, Any]) -> dict[str, FailoverResult]:
-    """Return VM -> proof of what nodes keep; what is none is as good as not there."""
+    """Parse the stored ``proofs``, by VM, and skip the damaged ones."""
     results = {}
     for vm, proof in proofs.items():
         with suppress(AttributeError, TypeError):
@@ -120,8 +121,8 @@ def readable(proofs: Mapping[str, Any]) -> dict[str, FailoverResult]:
 def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[Problem, ...]:
     """Return why the failover of this cluster is not proven, with the command for that.
 
-    ``proofs`` are those that are kept, by VM. Empty when one is of the cluster as the pillar has
-    it, and where the pillar asks for none and there is none.
+    ``proofs`` are the stored ones, by VM. The result is empty if one matches the pillar, or if
+    there is none and the pillar requires none.
     """
     results = readable(proofs).values()
     if any(proof.cluster == fingerprint(spec) for proof in results):
@@ -144,21 +145,21 @@ def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[
 
 
 def impact(spec: ClusterSpec, vm: str, running: Mapping[str, Sequence[str]]) -> tuple[str, ...]:
-    """Return what a proof with ``vm`` does: to its host, and to each VM there."""
+    """Describe the outages that a test with ``vm`` causes: of its host, and of each VM there."""
     hosts = running.get(vm, ())
     if not hosts:
         return (
             f"once {vm} runs, its host is fenced: it loses power and reboots",
-            f"{vm} is down {_away(spec)}",
+            f"{vm} is down {_downtime(spec)}",
         )
     fenced = [f"{host} is fenced: it loses power and reboots" for host in hosts]
     away = [name for name, where in running.items() if set(where) & set(hosts)]
     waits = {name: f"until {host} is back" for name, host in spec.pins.items()}
-    return (*fenced, *(f"{name} is down {waits.get(name) or _away(spec)}" for name in away))
+    return (*fenced, *(f"{name} is down {waits.get(name) or _downtime(spec)}" for name in away))
 
 
-def _away(spec: ClusterSpec) -> str:
-    """Return how long a VM is away whose host is fenced on purpose."""
+def _downtime(spec: ClusterSpec) -> str:
+    """Describe how long a VM is down when the test fences its host."""
     derived = timeouts.derive(spec)
     certain = derived.msgwait or derived.watchdog_fencing
     length = f"about {certain // 1000} s" if certain else "as long as fencing takes"

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import zlib
-from collections import Counter
-from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.stack.history.entry import CONVERTED, Entry
@@ -20,10 +17,14 @@ def read(query: Query, root: Path = outbox.ROOT) -> list[Entry]:
     return query.select([*Store.of_host(root).entries(query.since), *converted_events(root)])
 
 
-def converted_events(root: Path) -> Iterator[Entry]:
-    """Each node has stored each event, some seconds apart. The copies get the same ID."""
-    seen: Counter[int] = Counter()
-    for it in outbox.messages(root, MESSAGES):
-        key = zlib.crc32(ascii((it.time // 3600, it.node, it.sentence)).encode())
-        seen[key] += 1
-        yield Entry(f"{CONVERTED}{key:x}-{seen[key]}", it.time, it.node, it.kind, it.sentence)
+def converted_events(root: Path) -> list[Entry]:
+    """Return the events in ``MESSAGES`` as entries of the history."""
+    if not (messages := list(outbox.messages(root, MESSAGES))):
+        return []
+    from kvmha.upgrades.events import history_ids  # noqa: PLC0415 - ADR 80
+
+    ids = history_ids((it.time, it.node, it.sentence) for it in messages)
+    return [
+        Entry(CONVERTED + name, it.time, it.node, it.kind, it.sentence)
+        for name, it in zip(ids, messages, strict=True)
+    ]

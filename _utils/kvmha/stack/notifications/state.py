@@ -1,4 +1,4 @@
-"""The knowledge of a watcher that outlasts a reboot: open problems, fencings, the last quorum."""
+"""The watcher's state that outlasts a reboot: open problems, fencings, the last quorum."""
 
 from __future__ import annotations
 
@@ -45,8 +45,6 @@ class State:
 
     def start(self, boot: str) -> None:
         """Begin to watch, during the boot with the ID ``boot``."""
-        for entry in self.tracker.entries.values():  # as release 1.1 has named its sources
-            entry.source = entry.source.removeprefix("kvmha.notifications.system_")
         if boot == self.boot:
             return
         self.boot, self.down_since, self.outage = boot, self.alive, None
@@ -80,7 +78,10 @@ class State:
         found: Mapping[str, Sequence[Condition]],
         failed: Collection[str] = (),
     ) -> list[Event]:
-        """Return the news on ``node``. Other sources have ``found`` conditions, or ``failed``."""
+        """Update the state, and return the new events.
+
+        ``found`` has the conditions that other checks report, and ``failed`` those that failed.
+        """
         events, is_whole = memory.see(look), look.is_settled and look.quorate
         has_returned = is_whole and self._has_returned(node, look)
         sources = {**found, _OWN: list(self._conditions(node, look, memory))}

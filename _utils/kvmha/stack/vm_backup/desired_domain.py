@@ -28,6 +28,7 @@ from kvmha.stack.vms.domain.format import NAMESPACE, OWNED, Element
 from kvmha.stack.vms.domain.identity import derived_mac
 from kvmha.stack.vms.domain.overlays import base_of
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, snippet
+from kvmha.upgrades.vm_backups import add_missing_disks
 
 _WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
 _FIRMWARE = re.compile(
@@ -52,7 +53,7 @@ _KEPT = {
     "devices/video": "model address",
     "devices/controller | devices/memballoon | devices/watchdog | devices/panic": "*",
 }
-# What is made anew, here or from the pillar: nobody needs to hear that it is left out.
+# Elements that are created again, here or from the pillar, and so not reported as left out.
 _ANEW = (
     "name | uuid | metadata | resource | seclabel | os/nvram/* | devices/emulator | devices/serial"
     " | devices/console | devices/graphics | devices/audio[@type='none'] | devices/*/alias"
@@ -67,7 +68,7 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     It has only ``disks``, without their sources, and no UUID. Raises KvmhaError if it is no VM.
     """
     root = copy.deepcopy(saved)
-    _add_unnamed(root, disks)
+    add_missing_disks(root, (disk.target for disk in disks))
     if root.xpath("os/boot/@dev") == BOOT_ORDER:  # it comes back with the drive, as the pillar's
         etree.strip_elements(root.find("os"), "boot")
     anew, kept = set(root.xpath(_ANEW)), _kept(root, disks)
@@ -98,16 +99,6 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     if created and all(map(_WORD.fullmatch, astuple(created))):
         domain_hardware.record(root, created)
     return root, list(dict.fromkeys(left_out))
-
-
-def _add_unnamed(root: Element, disks: Sequence[SavedDisk]) -> None:
-    """Release 1.0 saved the stored XML, which lacks disks that only the running domain had."""
-    has_scsi = root.xpath("devices/controller[@type='scsi']")
-    buses = {"vd": "virtio", "hd": "ide", "sd": "scsi" if has_scsi else "sata"}
-    for devices in root.iterfind("devices"):
-        for disk in disks:
-            if disk_of(root, disk.target) is None and (bus := buses.get(disk.target[:2])):
-                domain.add(domain.add(devices, "disk"), "target", dev=disk.target, bus=bus)
 
 
 def _kept(root: Element, disks: Sequence[SavedDisk]) -> set[Element]:

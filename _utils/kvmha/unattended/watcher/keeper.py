@@ -1,4 +1,4 @@
-"""The watcher's care for this node's history."""
+"""The watcher's upkeep of this node's history."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Keeper:
         self._seen: object = None
 
     def step(self, asked: float) -> None:
-        """Do that if the logs have grown, or the watcher has ``asked`` Pacemaker again."""
+        """Exchange and trim the history if it grew, or Pacemaker was queried again at ``asked``."""
         seen, before = (asked, self._store.size()), self._seen
         if seen == before or not (settings := outbox.read_settings(self._root)):
             return
@@ -30,7 +30,7 @@ class Keeper:
         if asked:
             self._exchange.step(settings.node, time.monotonic())
         self._store.create()
-        if converted := list(converted_events(self._root)):
+        if converted := converted_events(self._root):
             Store(self._store.folder).add(*converted)  # never to the spare folder, in memory
             outbox.discard(self._root, MESSAGES)
         end_killed(self._store, self._root)

@@ -42,6 +42,7 @@ from kvmha.unattended.watcher.delivery import Courier
 from kvmha.unattended.watcher.host import Host
 from kvmha.unattended.watcher.keeper import Keeper
 from kvmha.unattended.watcher.movements import movements, with_unseen
+from kvmha.upgrades import watcher_state
 
 log = logging.getLogger(__name__)
 
@@ -119,6 +120,8 @@ class Watcher:
         path = files.below(root, MEMORY)
         self._memory = records.parse_cache(Memory, files.read(path), path) or Memory(clock())
         self._state = read_state(root) or State()
+        for entry in self._state.tracker.entries.values():
+            entry.source = watcher_state.source_name(entry.source)
         self._state.start((files.read(files.below(root, BOOT_ID)) or "").strip())
         self._failed: set[str] = set()
         self._saved: object = None

@@ -13,12 +13,12 @@ from kvmha.operations.deployment.cluster_plan import CLUSTER, Line
 from kvmha.stack.pacemaker import format_crm_simulate
 from kvmha.stack.pacemaker.cib import document, merge
 from kvmha.stack.pillar import load
-from kvmha.stack.resources.agents import switch
 from kvmha.stack.resources.desired import build
 from kvmha.stack.resources.transition import steering
 from kvmha.stack.resources.transition.impact import with_impact
 from kvmha.stack.resources.transition.simulation import played, simulate, with_down, with_up
 from kvmha.stack.resources.uplink_watch import networks
+from kvmha.upgrades import cib_backups
 from tests.support.real.uplink_hosts import HOSTS, A, B, C, Hosts
 
 LINKED = "kvmha-has-uplink-eth0"
@@ -137,7 +137,7 @@ def test_a_cluster_gets_and_loses_the_watch_without_a_restart(pillar):
 def test_an_older_backup_is_restored_with_the_watch(pillar):
     old, new = (build(pillar(vm("web", bridge=name)), "fence_sbd") for name in ("", "eth0"))
     saved, current = (document.parse(merge.edit(document.EMPTY, each)[0]) for each in (old, new))
-    switch.upgrade(saved.find("configuration"), current.find("configuration"))
+    cib_backups.upgrade(saved.find("configuration"), current.find("configuration"))
     assert not merge.edit(text_of(saved), new)[1]
 
 

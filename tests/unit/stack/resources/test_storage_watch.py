@@ -118,8 +118,8 @@ def test_an_older_backup_gets_the_bans_for_lost_storage_once(example, changed):
     ):
         rule = E.rule(E.expression(attribute=attribute))
         current.find("constraints").append(E.rsc_location(rule, target, id=name))
-    switch.upgrade(saved, current)
-    switch.upgrade(saved, current)
+    cib_backups.upgrade(saved, current)
+    cib_backups.upgrade(saved, current)
     assert saved.xpath(".//@id[starts-with(., 'new-')]") == ["new-pattern", "new-vm"]
 
 

@@ -45,6 +45,7 @@ from kvmha.stack.vms.lock import refuse_busy
 from kvmha.stack.vms.tasks.record import RESTORE
 from kvmha.stack.vms.tasks.tasks import Task, running
 from kvmha.stack.vms.vm_disks import note_install
+from kvmha.upgrades.vm_backups import FIRMWARE_DRAFT
 
 _FREEING_SECONDS = 120.0
 
@@ -267,7 +268,7 @@ def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
 def _remove_drafts(work: Restore) -> None:
     for disk in work.file_disks:
         files.remove(disk.draft)
-    files.remove_folder(work.folder / ".firmware.restored")  # of release 1.0
+    files.remove_folder(work.folder / FIRMWARE_DRAFT)
 
 
 def _write_record(work: Restore, record: Record) -> None:

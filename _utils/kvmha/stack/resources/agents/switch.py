@@ -17,9 +17,9 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
 from kvmha.stack.pacemaker.cib import merge
-from kvmha.stack.pacemaker.cib.document import AVOID_SICK, UPLINK, DesiredCib, parse, view
+from kvmha.stack.pacemaker.cib.document import DesiredCib, parse, view
 from kvmha.stack.pacemaker.cib.marks import HOLD
-from kvmha.stack.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
+from kvmha.stack.resources.agents.virtual_domain import LIVE_PARAMS
 
 OURS, STOCK = "kvmha", ("heartbeat", "pacemaker")
 PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch
@@ -188,37 +188,6 @@ def history(root: Any, resource: str) -> str:
     operations = f"{_MEMBERS}//lrm_resource[@id='{resource}']/lrm_rsc_op"
     keys = " ".join(root.xpath(f"{operations}/@transition-key"))
     return f"{operations}[contains('{keys}', @transition-key)]"
-
-
-def upgrade(saved: Any, current: Any) -> None:
-    """Add kvmha's agents in ``current``, and the settings they rely on, to an older backup."""
-    ours = _wrapped(current, OURS)
-    for name, primitive in _wrapped(saved, *STOCK).items():
-        if name in ours:
-            primitive.set("provider", OURS)
-            if primitive.get("type") == "VirtualDomain":
-                _upgrade_vm(primitive, ours[name])
-    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
-    rules += f" | constraints/rsc_location[starts-with(@id, '{AVOID_SICK}')]"
-    watch = "resources/clone[primitive/@type=$kind]"
-    if not saved.xpath(watch, kind="UplinkWatch"):
-        rules += f" | constraints/rsc_location[starts-with(@id, '{UPLINK}')]"
-    for kind in ("StorageWatch", "UplinkWatch"):
-        if not saved.xpath(watch, kind=kind):
-            saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch, kind=kind)))
-    known = set(saved.xpath(".//@id"))
-    for location in current.xpath(rules):
-        if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
-            saved.find("constraints").append(copy.deepcopy(location))
-
-
-def _upgrade_vm(primitive: Any, model: Any) -> None:
-    pairs = model.iterfind("instance_attributes/nvpair")
-    own = (copy.deepcopy(pair) for pair in pairs if pair.get("name") in OWN_PARAMS)
-    primitive.find("instance_attributes").extend(own)
-    for timeout in model.xpath("operations/op[@name='stop']/@timeout"):
-        for stop in primitive.iterfind("operations/op[@name='stop']"):
-            stop.set("timeout", timeout)
 
 
 def _wrapped(configuration: Any, *providers: str) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""A backup as untrusted input: what it consists of, and whether it can be restored. See ADR 54."""
+"""Reads a backup as untrusted input, and checks that it can be restored. See ADR 54."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.firmware.desired_xml import store_path
 from kvmha.stack.vms.format_image import HEADER, identify, qcow2_header
 from kvmha.stack.vms.tasks.child import Advance, in_child
+from kvmha.upgrades.vm_backups import STRAY_FIRMWARE
 
 _XML, _FIRMWARE = "domain.xml", "firmware/"
 _NAME = r"\w[\w.-]*"
 _TARGET = r"[a-z]{3,8}"
 _TPM = rf"tpm/tpm(2|1\.2)/\.?{_NAME}"
-_STRAY = rf"{_NAME}_VARS\.[^/]*|tpm/{_NAME}/tpm[^/]*"  # release 1.0 saved an admin's copies too
-_FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{_STRAY})", re.ASCII)
+_FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{STRAY_FIRMWARE})", re.ASCII)
 # These files are held in memory. The UEFI variables of an ARM guest have 64 MiB.
 _VARIABLES_BYTES, _TPM_BYTES, _TPM_FILES = 65 * MIB, 4 * MIB, 32
 

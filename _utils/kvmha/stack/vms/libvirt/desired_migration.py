@@ -1,4 +1,4 @@
-"""Which ssh keys each node has to trust so that VMs can move live, and what is still missing.
+"""The SSH keys that each node must trust for live migration, and the plan to install them.
 
 Why the keys travel as they do: docs/adr/0013-public-keys-travel-as-pillar.md.
 """
@@ -70,7 +70,7 @@ class Observed:
 class DesiredTrust:
     """The lines of our block in each file; none of them where nothing moves by ssh.
 
-    With ``keeps``, what a node trusts already stays: the pillar brings no keys at all.
+    With ``keeps``, the pillar has no keys at all, and the node keeps those that it trusts.
     """
 
     key: bool = False
@@ -174,11 +174,13 @@ def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | No
     authorized = list(desired.authorized.values())
     known = [line for lines in desired.known.values() for line in lines]
     if desired.keeps:
+        from kvmha.upgrades.authorized_keys import without_shell  # noqa: PLC0415 - ADR 80
+
         authorized, known = (
             marked_block.lines_of(text or "") or []
             for text in (observed.authorized, observed.known)
         )
-        authorized = [format_openssh.without_shell(line) for line in authorized]
+        authorized = [without_shell(line, format_openssh.LIBVIRT_ONLY) for line in authorized]
     return [
         ("config", observed.config, list(desired.config)),
         ("authorized_keys", observed.authorized, authorized),

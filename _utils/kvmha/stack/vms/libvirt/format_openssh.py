@@ -11,14 +11,14 @@ from collections.abc import Iterable
 from kvmha.core.errors import KvmhaError
 
 _HELPER = "virt-ssh-helper"  # since libvirt 6.8
-_TO_LIBVIRT = f'restrict,command="/usr/bin/{_HELPER} qemu:///system"'
+LIBVIRT_ONLY = f'restrict,command="/usr/bin/{_HELPER} qemu:///system"'
 _KEY = re.compile(r"(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(256|384|521)) ([A-Za-z0-9+/]+=*)\Z")
 
 
 def public_key(text: str) -> str:
     """Return type and body of a public key, its comment left out.
 
-    What this returns is safe in a line of authorized_keys: one line, no options. Raises
+    The result is safe in a line of authorized_keys: one line, no options. Raises
     KvmhaError for anything else.
     """
     match = _KEY.match(" ".join(text.strip().split(" ")[:2]))
@@ -46,17 +46,11 @@ def authorized(key: str, addresses: Iterable[str], comment: str) -> str:
     of libvirt; libvirt's own client asks for nothing else. ``restrict`` takes away terminal and
     forwarding.
     """
-    return f'{_TO_LIBVIRT},from="{",".join(addresses)}" {key} {comment}'
-
-
-def without_shell(line: str) -> str:
-    """Return a line that ``authorized`` once wrote for any command as it writes it now."""
-    old = "restrict,from="
-    return f"{_TO_LIBVIRT},from={line.removeprefix(old)}" if line.startswith(old) else line
+    return f'{LIBVIRT_ONLY},from="{",".join(addresses)}" {key} {comment}'
 
 
 def known_host(names: Iterable[str], key: str) -> str:
-    """Return the line of known_hosts that says that ``names`` have the host key ``key``."""
+    """Return the line of known_hosts that assigns the host key ``key`` to ``names``."""
     return f"{','.join(names)} {key}"
 
 

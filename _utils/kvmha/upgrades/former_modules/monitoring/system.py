@@ -1,4 +1,4 @@
-"""The released name of the timer for metrics."""
+"""Runs the timer for metrics for a unit of release 1.0 or 1.1."""
 
 import runpy
 

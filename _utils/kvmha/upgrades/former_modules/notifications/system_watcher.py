@@ -1,4 +1,4 @@
-"""The released name of the watcher."""
+"""Runs the watcher for a unit of release 1.0 or 1.1."""
 
 import runpy
 

@@ -1,1 +1,0 @@
-"""See ``kvmha.upgrades.former_modules``."""
