@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 
 from kvmha.core.errors import Problem
-from kvmha.core.graph import components
 from kvmha.core.typed_values import INFINITY
 from kvmha.model.cib import Constraint
 from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.rules.graph import components
 from kvmha.stack.resources.rules.objects import Objects, is_always, is_on, score, value_of
 
 _KEYS = ("kind", "rsc", "with_rsc", "score", "rsc_role", "with_rsc_role", "node_attribute")

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from kvmha.core.errors import Problem
-from kvmha.core.graph import components, shortest_circle
 from kvmha.model.cib import Constraint
 from kvmha.model.cib.parts import ResourceSet
 from kvmha.model.rules import objects_rule
+from kvmha.stack.resources.rules.graph import components, shortest_circle
 from kvmha.stack.resources.rules.objects import Objects, is_on, value_of
 
 _SHOWN = 8

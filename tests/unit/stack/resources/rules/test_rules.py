@@ -11,10 +11,10 @@ import yaml
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from kvmha.core import graph
 from kvmha.core.errors import InvalidInput
 from kvmha.stack.pillar import load, load_part
 from kvmha.stack.resources import desired
+from kvmha.stack.resources.rules import graph
 from kvmha.stack.resources.rules.objects import Objects, score
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
