@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 
 _started = 0
 
@@ -28,7 +29,7 @@ class Cost:
 
     def text(self) -> str:
         """Return it for a person: ``0.12 s, 4 programs``."""
-        programs = f", {self.programs} program{'s' * (self.programs != 1)}" if self.programs else ""
+        programs = f", {counted(self.programs, 'program')}" if self.programs else ""
         return f"{self.seconds:.2f} s{programs}"
 
 

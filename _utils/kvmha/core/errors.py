@@ -102,7 +102,7 @@ class InvalidInput(KvmhaError):
         self.problems = tuple(problems)
         lines = "\n".join(f"  {problem}" for problem in self.problems)
         count = len(self.problems)
-        super().__init__(f"{source} has {count} error{'s' if count != 1 else ''}:\n{lines}")
+        super().__init__(f"{source} has {printable.counted(count, 'error')}:\n{lines}")
 
 
 class CommandFailed(KvmhaError):

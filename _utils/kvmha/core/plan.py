@@ -16,6 +16,7 @@ from kvmha.core.change import Change as Change  # noqa: PLC0414
 from kvmha.core.change import Disruption as Disruption  # noqa: PLC0414
 from kvmha.core.errors import Refused, StalePlan
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 from kvmha.core.serialize import load
 
 
@@ -101,7 +102,7 @@ class Plan:
         above = [change for change in self.changes if not limit.covers(change)]
         if above:
             others = len(self.changes) - len(above)
-            rest = [f"and {others} other change{'s' * (others != 1)}"] * bool(others)
+            rest = [f"and {counted(others, 'other change')}"] if others else []
             lines = [*(change.text() for change in above), *rest, *self.consequences()]
             details = "\n".join(f"  {line}" for line in lines)
             raise Refused(

@@ -32,6 +32,11 @@ def short(raw: str, most: int = 100) -> str:
     return first if len(first) <= most else f"{first[: most - 3]}..."
 
 
+def counted(number: int, noun: str) -> str:
+    """Return ``1 disk`` or ``2 disks``."""
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+
+
 def some(names: Sequence[str], most: int) -> str:
     """Return the first ``most`` of ``names``, and how many more there are."""
     more = f" and {len(names) - most} more" if len(names) > most else ""

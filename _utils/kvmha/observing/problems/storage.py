@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from kvmha.core.allowance import GROW
 from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
-from kvmha.core.printable import short
+from kvmha.core.printable import counted, short
 from kvmha.core.values import age
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.devices import paths
@@ -80,7 +80,7 @@ def fewer_paths(status: Status) -> Iterator[Problem]:
         for wwid, item in maps.paths.items():
             most = max(other.paths[wwid].active for other in nodes.values() if wwid in other.paths)
             if item.active and not item.failed and item.active < most:
-                count = f"{item.active} path{'s' * (item.active != 1)}"
+                count = counted(item.active, "path")
                 text = f"multipath map {item.name} has {count}, but {most} on another host"
                 yield Problem(node, text, "run multipath -ll on the node", "PATHS_FEWER")
 

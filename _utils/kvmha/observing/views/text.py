@@ -7,7 +7,7 @@ from textwrap import wrap
 from typing import Any
 
 from kvmha.core import serialize
-from kvmha.core.printable import short, table
+from kvmha.core.printable import counted, short, table
 from kvmha.core.values import age, utc
 from kvmha.observing.facts.aspects import Aspect, Crm, Membership, SbdDisks, Storage, known
 from kvmha.observing.facts.fencing_history import NodeFencing
@@ -48,7 +48,7 @@ def _title(status: Status) -> str:
     nodes = status.snapshot.nodes
     answered = sum(node.answered for node in nodes)
     count = len(status.problems)
-    verdict = "healthy" if not count else f"{count} problem{'s' * (count != 1)}"
+    verdict = "healthy" if not count else counted(count, "problem")
     return (
         f"cluster {status.cluster}: {verdict}   {answered} of {len(nodes)} nodes respond   "
         f"{utc(status.snapshot.time)}"

@@ -12,6 +12,7 @@ from kvmha.core.allowance import Allowance, permission
 from kvmha.core.errors import Problem, texts
 from kvmha.core.names import vm_name_of
 from kvmha.core.plan import at_next_start, change_to_dict
+from kvmha.core.printable import counted
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.deployment import failover_time, outline
 from kvmha.operations.deployment.cluster_plan import CLUSTER, ClusterPlan
@@ -133,7 +134,7 @@ def remarks(data: Mapping[str, Any], *, details: bool) -> list[str]:
 
 def _changes(data: Mapping[str, Any], *, details: bool) -> list[str]:
     count, changed = data["changes"], (data if details else data["outline"])["changed"]
-    lines = _section(f"{count} change{'s' * (count != 1)} would be made:", changed)
+    lines = _section(f"{counted(count, 'change')} would be made:", changed)
     lines += ["  (kvmha.plan details=True lists each change)"] if len(changed) < count else []
     none = ["No host would be fenced, no virtual machine interrupted."]
     lines += _section("Hosts and virtual machines:", data["impact"]) or none

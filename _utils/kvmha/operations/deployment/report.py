@@ -9,6 +9,7 @@ from kvmha.core import printable
 from kvmha.core.address import Address
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Change, Disruption, Plan, at_next_start
+from kvmha.core.printable import counted
 from kvmha.core.serialize import from_dict
 from kvmha.operations.deployment import cluster_plan, outline, preview
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
@@ -89,7 +90,7 @@ def text(report: Mapping[str, Any], *, details: bool = False) -> str:
     has_worked = any(stage["name"] != "plan" for stage in stages)
     times = [*stages, {"name": "total", "seconds": report["seconds"]}] if has_worked else []
     lines = [f"  {stage['name']:<14}{stage['seconds']:8.1f} s" for stage in times]
-    lines.append(f"{report['changes']} change{'s' * (report['changes'] != 1)} made")
+    lines.append(f"{counted(report['changes'], 'change')} made")
     lines += [f"  {line}" for line in (report if details else report["outline"])["changed"]]
     lines += [at_next_start(vm, is_written=True) for vm in report["pending"]]
     if report["failover"]:

@@ -13,6 +13,7 @@ from kvmha.core.errors import KvmhaError, Problem, Refused, texts
 from kvmha.core.memo import seldom_collected
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
+from kvmha.core.printable import counted
 from kvmha.jobs import absence, attendant, excuses, incidents, lock, silence
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import members
@@ -292,7 +293,7 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
             excuses.keep(master)
         else:
             excuses.end(master)
-        master.progress(f"  {count} change{'s' * (count != 1)} to be made")
+        master.progress(f"  {counted(count, 'change')} to be made")
         listed = data["outline"]["changed"] if master.opts.get("fun") != "kvmha.deploy" else []
         more = [f"... and {len(listed) - _SHOWN} more"] if len(listed) > _SHOWN else []
         for line in [*listed[:_SHOWN], *more, *_waiting(master.run.out), *data["impact"]]:

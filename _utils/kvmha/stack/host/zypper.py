@@ -16,6 +16,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.core.printable import counted
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.host.packages import channels_hint, holder, managed_by
@@ -69,7 +70,7 @@ def explaining_warnings() -> Iterator[None]:
             case {"result": {"retcode": status}, "changes": changes} if status in _WARNINGS:
                 cause, step = _WARNINGS[status]
                 raise KvmhaError(
-                    f"zypper has updated {len(changes)} package(s), but {cause}",
+                    f"zypper has updated {counted(len(changes), 'package')}, but {cause}",
                     hint=f"{step}; the host stays in maintenance until you repeat the command",
                 ) from None
         raise

@@ -100,7 +100,7 @@ def test_an_update_explains_a_broken_repository_and_a_failed_script(pillar, tmp_
         host.write("etc/zypp/repos.d/broken.repo", BROKEN)
         assert "cannot refresh all repositories: broken (" in host.patch(pillar)
         host.run("zypper modifyrepo --disable broken")
-        assert "updated 1 package(s), but the script of a package failed" in host.patch(pillar)
+        assert "updated 1 package, but the script of a package failed" in host.patch(pillar)
         assert host.patch(pillar) == ""
 
 

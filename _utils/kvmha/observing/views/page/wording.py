@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from kvmha.core.printable import counted
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import Crm, Hypervisor, Membership, known
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
@@ -81,11 +82,6 @@ def notes(
     all_flags = [other.flags.get(node.name, ()) for other in snapshot.each(Crm).values()]
     lines += dict.fromkeys(flag for flags in all_flags for flag in flags)
     return lines + [f"{part}: {why}" for part, why in node.unread.items()]
-
-
-def counted(number: int, noun: str) -> str:
-    """Return ``1 node`` or ``2 nodes``."""
-    return f"{number} {noun}{'s' * (number != 1)}"
 
 
 def of_cluster(status: Status) -> str:

@@ -10,6 +10,7 @@ from typing import Any
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.core.printable import counted
 from kvmha.core.unknown import Unknown
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
@@ -119,9 +120,7 @@ def diff(master: Master, old: str, new: str = "") -> dict[str, Any]:
     first, last = store.find(old), store.find(new) if new else "now"
     objects, gaps = (store.load(last), []) if new else collect(master, store.keys)
     changes = tuple(backup.diff(store.load(first), objects))
-    summary = (
-        f"{len(changes)} difference{'' if len(changes) == 1 else 's'} between {first} and {last}"
-    )
+    summary = f"{counted(len(changes), 'difference')} between {first} and {last}"
     return dict(printable.data(Plan(changes, notes=(*gaps, summary)).to_dict(), printable.line))
 
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from kvmha.core import printable
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST, SBD
@@ -102,7 +103,7 @@ def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
 def _summary(spec: ClusterSpec, *, is_short: bool) -> str:
     names = [f"{it.name} ({it.type})" for it in spec.storage.filesystems]
     filesystems = _listed(names, is_short=is_short)
-    parts = (_counted(len(spec.nodes), "host"), _counted(len(spec.vms), "VM"), filesystems)
+    parts = (counted(len(spec.nodes), "host"), counted(len(spec.vms), "VM"), filesystems)
     return f"Cluster {spec.cluster.name}: {', '.join(filter(None, parts))}"
 
 
@@ -317,7 +318,3 @@ def _running(spec: ClusterSpec) -> list[Vm]:
 def _listed(names: Sequence[str], *, is_short: bool) -> str:
     distinct = list(dict.fromkeys(names))
     return printable.some(distinct, _NAMES_IN_A_SHORT_LINE if is_short else len(distinct))
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count} {noun}" if count == 1 else f"{count} {noun}s"

@@ -8,6 +8,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
@@ -89,7 +90,7 @@ def _entry(answer: Mapping[str, tuple[float, str]] | Unknown, address: str) -> t
 def text(result: Mapping[str, Any]) -> str:
     """Return what ``check`` has found, for a person."""
     count = len(result["drift"])
-    lines = [f"{count} difference{'s' * (count != 1)} from the pillar (found -> desired):"]
+    lines = [f"{counted(count, 'difference')} from the pillar (found -> desired):"]
     for item in result["drift"]:
         lines += [f"  {item['text']}", f"      since {item['since']}; changed by: {item['by']}"]
     lines.append("Nothing was changed. To fix the drift, start with: salt-run kvmha.plan")

@@ -5,9 +5,10 @@ from __future__ import annotations
 import ipaddress
 
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 from kvmha.observing.facts import timeline
 from kvmha.observing.facts.aspects import Crm, Host
-from kvmha.observing.views.page.wording import counted, standing_of
+from kvmha.observing.views.page.wording import standing_of
 from kvmha.operations.drills.outcome import has_partitions
 from kvmha.operations.drills.record import WRONG, Absence, Record, StepRecord
 from kvmha.stack.corosync.quorum import Outcome, Partition

@@ -13,6 +13,7 @@ from typing import Any
 from kvmha.core import values
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.printable import counted
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.vm.importing.machine import LINUX, WINDOWS, Machine, SourceDisk
 from kvmha.stack.vms.domain.identity import derived_mac
@@ -124,7 +125,8 @@ def hardware(survey: Survey) -> Iterator[str]:
     )
     if machine.vcpus > 1:
         chosen = "" if cores == machine.cores else "; the source has no usable layout"
-        yield f"CPU: {machine.vcpus // cores} socket(s) of {cores} core(s){chosen}"
+        sockets = counted(machine.vcpus // cores, "socket")
+        yield f"CPU: {sockets} of {counted(cores, 'core')}{chosen}"
     for index, disk in enumerate(disk_files(machine).values()):
         size = f", {values.rounded_size(disk.size)}" if disk.size else ""
         yield f"disk {disk.place}: {disk.file or 'blank'}{size}{'' if index else ', boots'}"
