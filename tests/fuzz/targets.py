@@ -351,6 +351,7 @@ def _storage_health(text):
 def _mounts(text):
     for point in format_fstab.mounts(text):
         format_fstab.options(text, point)
+    format_fstab.mountinfo(text)
 
 
 @target("virsh", output, "program_output/virsh/*/output.txt")

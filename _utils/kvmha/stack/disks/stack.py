@@ -6,9 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.core.settings_file import split_lines
 from kvmha.stack.disks import identity
-from kvmha.stack.host.format_fstab import unescape
+from kvmha.stack.host.format_fstab import mountinfo, unescape
 
 _SYSFS = Path("/sys/dev/block")
 
@@ -78,14 +77,12 @@ def _holders(number: str) -> list[Path]:
 def _uses() -> Iterator[tuple[str, str]]:
     """Yield number and use of each device that is swap or mounted; of two uses the last counts.
 
-    Btrfs mounts under numbers of its own, so that the name of the source has to tell: proc(5).
+    Btrfs mounts under numbers of its own, so its device is found by the source's name: proc(5).
     """
     for line in (files.read("/proc/swaps") or "").splitlines()[1:]:
         yield identity.number(unescape(line.split()[0])), "used as swap"
-    for line in reversed(split_lines(files.read("/proc/self/mountinfo") or "")):
-        fields, _, filesystem = line.partition(" - ")
-        _, _, number, _, point, *_ = fields.split()
-        source = unescape(filesystem.split()[1])
+    for mount in reversed(mountinfo(files.read("/proc/self/mountinfo") or "")):
+        number = mount.number
         if number.startswith("0:"):
-            number = identity.number(source) if source.startswith("/") else ""
-        yield number, f"mounted at {unescape(point)}"
+            number = identity.number(mount.source) if mount.source.startswith("/") else ""
+        yield number, f"mounted at {mount.point}"

@@ -4,16 +4,28 @@ from __future__ import annotations
 
 import re
 
+from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change
 from kvmha.core.settings_file import split_lines, text_of
 
 _OCTAL = re.compile(r"\\([0-7]{3})")
 # The kernel escapes only space, tab, newline and backslash: a name may have any other blank.
 _MOUNTED = re.compile(r"^([^ \n]*) ([^ \n]+) ([^ \n]+) ([^ \n]+)", re.MULTILINE)
+_MOUNTINFO = re.compile(r"^(\d+) \d+ (\d+:\d+) [^ ]+ ([^ ]+) .*? - [^ ]+ ([^ ]*) ", re.MULTILINE)
+
+
+@immutable
+class Mount:
+    """A line of /proc/self/mountinfo (proc(5)). ``number`` is the device's, as ``MAJOR:MINOR``."""
+
+    id: str
+    number: str
+    point: str
+    source: str
 
 
 def diff(text: str, mount: str, desired: str | None) -> tuple[Change, ...]:
-    """Return what makes ``desired`` the line for ``mount``; None: no such line."""
+    """Return the change that makes ``desired`` the line for ``mount``; None removes the line."""
     old = next((line for line in split_lines(text) if _mount(line) == mount), None)
     if (old.split() if old else None) == (desired.split() if desired else None):
         return ()
@@ -36,8 +48,13 @@ def mounts(text: str) -> dict[str, dict[str, str]]:
     }
 
 
+def mountinfo(text: str) -> list[Mount]:
+    """Return the mounts in /proc/self/mountinfo, the oldest first."""
+    return [Mount(*map(unescape, fields)) for fields in _MOUNTINFO.findall(text)]
+
+
 def options(text: str, mount: str) -> list[str]:
-    """Return the options of what is mounted at ``mount``, from /proc/self/mounts."""
+    """Return the options of the filesystem at ``mount``, from /proc/self/mounts."""
     table = {unescape(row[2]): row[4] for row in _MOUNTED.finditer(text)}
     return str(table.get(mount, "")).split(",")
 

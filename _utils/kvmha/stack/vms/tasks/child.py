@@ -22,6 +22,7 @@ from typing import NoReturn, TypeVar
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut, of_system
 from kvmha.core.wait import eventually
+from kvmha.stack.host.format_fstab import mountinfo
 
 R = TypeVar("R")
 Advance = Callable[[str, int, int], None]  # the stage, how much of it is done, and of how much
@@ -50,7 +51,7 @@ def in_child(
     without running its ``finally``, if this process ends or a callback raises. Raises Hangs if
     ``work`` has not called its argument for ``seconds``, and at once if many forks still hang.
     """
-    _refuse_pile(place)
+    _refuse_if_too_many_hung(place)
     reader, writer = Pipe(duplex=False)
     parent = os.getpid()
     if not (child := os.fork()):
@@ -132,7 +133,7 @@ def _end(child: int, place: str | Path) -> None:
             files.write(_LEFT_BEHIND / f"{_mount_id(place)}.{child}", "")
 
 
-def _refuse_pile(place: str | Path) -> None:
+def _refuse_if_too_many_hung(place: str | Path) -> None:
     """Each fork that is left behind keeps its memory until the storage responds."""
     mounts = []
     with suppress(OSError):
@@ -154,6 +155,6 @@ def _is_blocked(pid: str) -> bool:
 
 def _mount_id(place: str | Path) -> str:
     """Return the mount of ``place`` without touching it. A new mount there has another ID."""
-    rows = [line.split() for line in (files.read("/proc/self/mountinfo") or "").splitlines()]
-    above = {row[4]: row[0] for row in rows if Path(place).is_relative_to(row[4])}
+    mounts = mountinfo(files.read("/proc/self/mountinfo") or "")
+    above = {it.point: it.id for it in mounts if Path(place).is_relative_to(it.point)}
     return above[max(above, key=len)] if above else "0"
