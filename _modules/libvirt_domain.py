@@ -175,7 +175,7 @@ def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
     if [bool(xml), bool(vm), bool(text)].count(True) != 1:
         hint = "specify one of xml=PATH, vm=NAME and text=XML"
         raise KvmhaError("expected exactly one domain to export", hint=hint)
-    saved = files.read_saved(own_path(__opts__, xml), limits.DOMAIN) if xml else text
+    saved = files.read_bytes(own_path(__opts__, xml), limits.DOMAIN) if xml else text
     domain_xml = Libvirt(Runner()).xml(vm) if vm else saved
     if domain_xml is None:
         raise KvmhaError(f"{xml} does not exist", hint="virsh dumpxml NAME --inactive > FILE")

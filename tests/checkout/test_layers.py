@@ -26,7 +26,8 @@ OUTSIDE = {
 }
 # In these folders, only ``system_*.py`` and ``on_*.py`` may do that. Elsewhere, ROLES may not.
 DECIDING = """
-    core model model/* upgrades stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
+    core model model/* upgrades
+    stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
     stack/resources stack/resources/agents stack/resources/rules
     observing/facts observing/problems observing/views observing/views/page
     operations/deployment operations/drills operations/drills/report
@@ -260,7 +261,7 @@ def test_the_lab_needs_no_more_than_python_our_errors_and_our_writer():
 def test_the_writer_of_files_needs_no_more_than_python_and_our_errors_and_limits():
     ours = {n for n in imported(LIBRARY / "core/files.py") if n.startswith("kvmha")}
     assert ours == {
-        *("kvmha.core.errors.UnsafePath", "kvmha.core.saved_text", "kvmha.core.read_only"),
+        *("kvmha.core.errors.UnsafePath", "kvmha.core.read_only"),
         *("kvmha.core.limits.FILE", "kvmha.core.limits.Limit"),
     }
 

@@ -1,4 +1,4 @@
-"""Text and XML have one reader each, and the manual states the limits that the code has."""
+"""XML has one reader, few files name encodings, and the manual states the code's limits."""
 
 from __future__ import annotations
 
@@ -33,8 +33,11 @@ def test_xml_has_one_reader():
     assert files_with(XML) == {"core/xml_text.py"}
 
 
-def test_encodings_are_known_to_one_reader():
-    assert files_with(TEXT) == {"core/saved_text.py"}
+def test_only_the_readers_of_pillars_and_imports_name_another_encoding_than_utf8():
+    assert files_with(TEXT) == {
+        "stack/pillar/system_files.py",
+        "operations/vm/importing/format_text.py",
+    }
 
 
 def test_yaml_is_loaded_only_within_limits():

@@ -22,7 +22,7 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path, PosixPath
 from typing import IO, BinaryIO
 
-from kvmha.core import read_only, saved_text
+from kvmha.core import read_only
 from kvmha.core.errors import UnsafePath
 from kvmha.core.limits import FILE, Limit
 
@@ -67,10 +67,10 @@ def read(path: str | Path, limit: Limit = FILE) -> str | None:
         return None
 
 
-def read_saved(path: str | Path, limit: Limit, *, errors: str = "strict") -> str | None:
-    """Return what ``read`` does, of a file in any encoding: see ``saved_text.decode``."""
+def read_bytes(path: str | Path, limit: Limit) -> bytes | None:
+    """Return the bytes of ``path``, or None if it does not exist; with the checks of ``read``."""
     with suppress(FileNotFoundError), reading(path) as stream:
-        return saved_text.decode(content(stream, path, limit), str(path), errors=errors)
+        return content(stream, path, limit)
     return None
 
 
@@ -83,7 +83,7 @@ def content(stream: IO[bytes], name: str | Path, limit: Limit) -> bytes:
 
 
 def reading(path: str | Path) -> BinaryIO:
-    """Open a file to read it; refuses what ``read`` does, and FileNotFoundError without one."""
+    """Open a file for reading, with the checks of ``read``; or raise FileNotFoundError."""
     try:
         return os.fdopen(_readable(path), "rb")
     except OSError as error:
@@ -92,7 +92,7 @@ def reading(path: str | Path) -> BinaryIO:
 
 
 def trusted(path: str | Path) -> BinaryIO:
-    """Open a file or block device to read it; refuses what ``read`` does, and what others write.
+    """Open a file or block device as ``reading`` does, but refuse one that others can write.
 
     For content that is judged before it is used: in between its owner could exchange it.
     """

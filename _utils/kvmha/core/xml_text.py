@@ -3,19 +3,22 @@
 from __future__ import annotations
 
 import functools
+import json
 import re
 from typing import Any
 
 from lxml import etree
 
-from kvmha.core import limits, saved_text
+from kvmha.core import limits
 from kvmha.core.errors import KvmhaError
 from kvmha.core.limits import Limit
 
 _REMARKS = "//comment() | //processing-instruction()"
 _REMARK_TAGS = (etree.Comment, etree.PI)
 _TOO_DEEP = "/*" * (limits.DEPTH.most + 1)
-_BEFORE_DECLARATION = re.compile(r"\s+(?=<\?xml\s)")
+_BEFORE_DECLARATION = re.compile(rb"\s+<\?xml\s")
+_AS_UTF8 = "save it as UTF-8"
+_ENCODING_ERRORS = ("ERR_INVALID_CHAR", "ERR_INVALID_ENCODING", "ERR_UNSUPPORTED_ENCODING")
 _compiled: Any = functools.cache(functools.partial(etree.XPath, regexp=False, smart_strings=False))
 
 
@@ -32,28 +35,41 @@ def parse(
 ) -> Any:
     """Return the root element of ``text``; raise KvmhaError, calling it ``name``, if it is no XML.
 
-    Bytes may have any encoding. The ``text`` of an element is its whole value, even if a comment
-    stood in it. ``options`` are those of lxml's XMLParser.
+    Bytes may be Unicode, or have the encoding that they declare. The ``text`` of an element is its
+    whole value, even if a comment stood in it. ``options`` are those of lxml's XMLParser.
     """
     limit.check(len(text), name)
-    if isinstance(text, str):
-        text = saved_text.as_saved(text)
-        saved_text.refuse_wide(text, name)
-    decoded = saved_text.decode(text, name)
-    if blanks := _BEFORE_DECLARATION.match(decoded):
-        decoded = decoded[blanks.end() :]
-    parser = etree.XMLParser(encoding="utf-8", resolve_entities=False, no_network=True, **options)
+    data = text if isinstance(text, bytes) else _bytes_of(text, name)
+    try:  # Unicode overrides the declaration, which an editor leaves when it converts a file
+        data, encoding = data.decode(json.detect_encoding(data)).encode(), "utf-8"
+    except UnicodeDecodeError:
+        encoding = None
+    if _BEFORE_DECLARATION.match(data):
+        data = data.lstrip()
+    parser = etree.XMLParser(encoding=encoding, resolve_entities=False, no_network=True, **options)
     try:
-        root = etree.fromstring(saved_text.as_saved(decoded), parser)
+        root = etree.fromstring(data, parser)
     except etree.XMLSyntaxError as error:
+        if not encoding and any(it.type_name in _ENCODING_ERRORS for it in parser.error_log):
+            hint = _AS_UTF8
         if not str(error.msg).startswith("Excessive depth"):
             raise NotXml(name, str(error.msg).replace("\n", ""), hint) from None
         root = None
     if root is None or select(root, _TOO_DEEP):
         raise KvmhaError(f"{name} {limits.DEPTH.excess}", hint=limits.DEPTH.hint)
-    if "<!--" in decoded or "<?" in decoded:
+    if b"<!--" in data or b"<?" in data:
         _join_values(root)
     return root
+
+
+def _bytes_of(text: str, name: str) -> bytes:
+    """Return the bytes that ``files.read`` has read as ``text``, if libvirt can read them."""
+    if "\0" in text[:4]:
+        raise NotXml(name, "it is encoded in UTF-16 or UTF-32", _AS_UTF8)
+    try:
+        return text.encode(errors="surrogateescape")
+    except UnicodeEncodeError:  # JSON can carry that
+        raise NotXml(name, "it has half of a surrogate pair", _AS_UTF8) from None
 
 
 def _join_values(root: Any) -> None:

@@ -48,7 +48,7 @@ DOMAIN = """\
 
 
 def export_domain(path):
-    return desired_xml.export(domain.parse(files.read_saved(path, limits.DOMAIN)))
+    return desired_xml.export(domain.parse(files.read_bytes(path, limits.DOMAIN)))
 
 
 def export_cib(path):
@@ -90,7 +90,7 @@ def validated(saved):
 def test_encoding_and_line_ends_do_not_matter(saved, sample):
     read, text = READERS[sample], (CASES / sample).read_text().replace("\n", "\r\n")
     clean = read(CASES / sample)
-    for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32"):
+    for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32", "utf-32-le"):
         assert read(saved(text.encode(encoding))) == clean, encoding
 
 
@@ -111,8 +111,27 @@ def test_latin1_is_read_only_where_it_is_declared(saved):
     declared = saved(f'<?xml version="1.0" encoding="ISO-8859-1"?>\n{DOMAIN}'.encode("latin-1"))
     assert export_domain(declared)["domain"]["description"] == "Bücher"
     assert domain.parse(files.read(declared)).findtext("description") == "Bücher"
-    with pytest.raises(KvmhaError, match="line 3: is not valid UTF-8"):
+    with pytest.raises(KvmhaError, match=r"encoding.*line 3.*save it as UTF-8"):
         domain.parse(files.read(saved(DOMAIN.encode("latin-1"))))
+
+
+def test_utf8_overrides_the_declared_encoding(saved):
+    path = saved(f'<?xml version="1.0" encoding="ISO-8859-1"?>\n{DOMAIN}')
+    assert export_domain(path)["domain"]["description"] == "Bücher"
+
+
+@pytest.mark.parametrize(
+    ("read", "content", "cause"),
+    [
+        (export_domain, f'<?xml version="1.0" encoding="odd"?>{DOMAIN}'.encode("cp437"), "odd"),
+        (export_domain, DOMAIN.encode("cp1252"), "encoding"),
+        (export_conf, "totem {\n}\n".encode("utf-16")[:-1], "is not valid UTF-16"),
+    ],
+    ids=["unknown", "undeclared", "cut"],
+)
+def test_another_encoding_is_refused_with_its_cause(saved, read, content, cause):
+    with pytest.raises(KvmhaError, match=f"{cause}.*save it as UTF-8"):
+        read(saved(content))
 
 
 def test_numbers_and_units_are_read_as_libvirt_does(saved):

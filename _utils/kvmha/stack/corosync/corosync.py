@@ -1,19 +1,20 @@
-"""corosync on this node: its configuration, its key, and what it says of the cluster."""
+"""corosync on this node: its configuration, its key, and its view of the cluster."""
 
 from __future__ import annotations
 
 import hashlib
+import io
+import json
 import logging
 import re
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, limits, saved_text
+from kvmha.core import files, limits
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.memo import once
 from kvmha.core.plan import Action, Change, Disruption, Plan
@@ -50,10 +51,9 @@ SWITCHING = "kvmha.switching"  # in corosync's map while it has not read its new
 def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
     """Return the pillar document that describes ``text``, or the ``corosync.conf`` at ``path``.
 
-    Raises KvmhaError when there is none, InvalidInput for what cannot be read or said.
+    Raises KvmhaError when there is none, InvalidInput for lines that are invalid or have no key.
     """
-    read = partial(files.read_saved, errors="surrogateescape")  # comments may be Latin-1
-    content = text.removeprefix(saved_text.BOM) if text else _conf(path, read)
+    content = text.removeprefix(format_conf.BOM) if text else _conf(path, _read_unicode)
     if content is None:
         raise KvmhaError(f"there is no {path}", hint="specify the file with path=")
     document = format_conf.parse(content)
@@ -62,6 +62,19 @@ def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
     for note in misplaced.notes(document):  # the result is pillar data, and has no room for notes
         logging.getLogger(__name__).warning(note)
     return export.export(document)
+
+
+def _read_unicode(path: Path, limit: limits.Limit) -> str | None:
+    """Return the text of a file in UTF-8, UTF-16 or UTF-32. Its comments may be Latin-1."""
+    if (data := files.read_bytes(path, limit)) is None:
+        return None
+    try:
+        return io.TextIOWrapper(
+            io.BytesIO(data), json.detect_encoding(data), "surrogateescape"
+        ).read()
+    except UnicodeDecodeError as error:
+        reason = f"{path} is not valid {error.encoding.upper()}"
+        raise KvmhaError(reason, hint="save it as UTF-8") from None
 
 
 def version(runner: Runner) -> int:

@@ -9,10 +9,11 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from kvmha.core import limits, saved_text
+from kvmha.core import limits
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import canonical
 
+BOM = "\ufeff"
 FILE = "corosync.conf"
 
 # Sections that can be repeated, and the keys of which the first that is said tells them apart.
@@ -114,11 +115,10 @@ def parse(text: str) -> Section:
 
 def refuse_encoding(text: str, name: str) -> None:
     """Raise InvalidInput for UTF-16 and for a byte order mark: corosync starts with neither."""
-    try:
-        saved_text.refuse_wide(saved_text.as_saved(text[:4]), name)
-    except saved_text.NotText as error:
-        raise InvalidInput(name, [Problem(f"{name}:1", error.reason, error.hint)]) from None
-    if text.startswith(saved_text.BOM):
+    if "\0" in text[:4]:
+        message = "is encoded in UTF-16 or UTF-32"
+        raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8")])
+    if text.startswith(BOM):
         message = "begins with a byte order mark (BOM), which corosync cannot read"
         raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8 without BOM")])
 

@@ -14,7 +14,6 @@ from typing import Any
 from kvmha.core import limits, values
 from kvmha.core.errors import Problem
 from kvmha.core.immutable import immutable
-from kvmha.core.saved_text import NotText
 
 KEY = "kvmha"
 # The next step, by the words of PyYAML's message.
@@ -63,9 +62,15 @@ def unrendered(text: str) -> Finding | None:
     return Finding(*where, Problem("file", message, hint, "JINJA"))
 
 
-def no_text(error: NotText) -> Finding:
-    """Return the finding for a file that is no UTF-8, as older editors and Windows save it."""
-    return Finding(error.line, error.column, Problem("file", error.reason, error.hint, "NOT_UTF8"))
+def not_utf8(valid: str) -> Finding:
+    """Return the finding for a file that is UTF-8 only up to the end of the text ``valid``."""
+    problem = Problem("file", "is not valid UTF-8", "save it as UTF-8", "NOT_UTF8")
+    return Finding(*_line_and_column(valid, len(valid)), problem)
+
+
+def wide(text: str) -> Finding | None:
+    """Return the finding for UTF-16 or UTF-32 without a byte order mark, which decodes as UTF-8."""
+    return not_utf8("") if "\0" in text[:4] else None
 
 
 def beyond_python(error: Exception, text: str) -> Finding:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -10,7 +11,7 @@ from typing import Any, TypedDict
 
 import yaml
 
-from kvmha.core import files, limits, saved_text
+from kvmha.core import files, limits
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.secrets import without_values
 from kvmha.model.cluster import ClusterSpec
@@ -107,15 +108,18 @@ def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
 def _read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
     try:
         with Path(path).open("rb") as stream:
-            text = saved_text.utf8(files.content(stream, path, limits.PILLAR), path)
+            data = files.content(stream, path, limits.PILLAR)
+        text = io.TextIOWrapper(io.BytesIO(data), "utf-8-sig").read()
     except OSError as error:
         stopper = Finding(0, 0, Problem("", str(error.strerror)))
-    except saved_text.NotText as error:
-        stopper = format_file.no_text(error)
+    except UnicodeDecodeError as error:
+        stopper = format_file.not_utf8(error.object[: error.start].decode())
     except KvmhaError as error:
         stopper = Finding(1, 1, Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE"))
     else:
-        parsed = format_file.unrendered(text) or _parse(path, text, loader)
+        parsed = (
+            format_file.wide(text) or format_file.unrendered(text) or _parse(path, text, loader)
+        )
         if isinstance(parsed, PillarFile):
             return parsed
         stopper = parsed

@@ -19,12 +19,13 @@ GREETING = "kvmha:\n  cluster: {name: älpha}\n"
         ),
         (
             GREETING.encode("utf-16"),
-            "1:1: file: is encoded in UTF-16 (hint: save it",
+            "1:1: file: is not valid UTF-8 (hint: save it",
         ),
+        ("kvmha: {}".encode("utf-16-le"), "1:1: file: is not valid UTF-8 (hint: save it"),
         (b"kvmha: " + b"[" * 200 + b"]" * 200, "1:135: file: is nested too deeply"),
         (b"kvmha:\n  vms: " + b"9" * 5000, "2:8: file: contains a number that is too long"),
     ],
-    ids=["latin-1", "utf-16", "deep", "long"],
+    ids=["latin-1", "utf-16", "no-bom", "deep", "long"],
 )
 def test_what_cannot_be_read_is_told_with_its_line(tmp_path, content, message):
     path = tmp_path / "kvmha.sls"

@@ -13,7 +13,7 @@ from typing import Any
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
-from kvmha.core.saved_text import decode
+from kvmha.operations.vm.importing.format_text import decode
 from kvmha.operations.vm.importing.format_vmx import with_settings
 from kvmha.operations.vm.importing.machine import (
     BUSES,
@@ -124,7 +124,7 @@ def _of_virtualbox(machine: Machine, hardware: Any) -> Machine:
 def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
     """Return each file in the manifest ``name`` with its checksum, such as ``sha256:9f86...``."""
     found = []
-    for row, text in enumerate(decode(data, name, legacy=True).split("\n"), 1):
+    for row, text in enumerate(decode(data).split("\n"), 1):
         if not (line := text.strip(_BLANK)) or line.startswith("#"):
             continue
         match = next(filter(None, (form.fullmatch(line[:4096]) for form in _CHECKSUMS)), None)
@@ -137,7 +137,7 @@ def checksums(data: bytes, name: str) -> list[tuple[str, str]]:
 
 
 def _root(data: bytes, name: str) -> Any:
-    root = xml_text.parse(decode(data, name, legacy=True).strip(_BLANK), name, hint=_EXPORT)
+    root = xml_text.parse(decode(data).strip(_BLANK), name, hint=_EXPORT)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(f"{name} has a DOCTYPE, which can name files outside it", hint="remove it")
     return root

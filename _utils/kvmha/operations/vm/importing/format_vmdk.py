@@ -10,9 +10,8 @@ import struct
 from collections.abc import Iterable, Iterator
 
 from kvmha.core.immutable import immutable
-from kvmha.core.saved_text import decode
 from kvmha.core.values import SECTOR, rounded_up
-from kvmha.operations.vm.importing.format_text import settings
+from kvmha.operations.vm.importing.format_text import decode, settings
 from kvmha.operations.vm.importing.machine import outside
 from kvmha.stack.vms.format_image import Read
 
@@ -98,7 +97,7 @@ def _sectors(read: Read, sector: int, count: int) -> tuple[int, ...]:
 
 def descriptor(data: bytes, name: str) -> Descriptor:
     """Return the descriptor ``data`` of the disk ``name``; other data has no extents."""
-    text = decode(data, name, legacy=True).partition("\0")[0]
+    text = decode(data).partition("\0")[0]
     matches = [_EXTENT.fullmatch(line) for line in text.split("\n") if _ACCESS.match(line)]
     extents = tuple(
         Extent(

@@ -6,9 +6,8 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from kvmha.core.saved_text import decode
 from kvmha.core.values import MIB
-from kvmha.operations.vm.importing.format_text import settings
+from kvmha.operations.vm.importing.format_text import decode, settings
 from kvmha.operations.vm.importing.machine import (
     BUSES,
     WINDOWS,
@@ -32,7 +31,7 @@ Settings = Mapping[str, str]
 
 def parse(data: bytes, name: str) -> Machine:
     """Return the VM in the VMX file ``name``."""
-    text = decode(data, name, legacy=True)
+    text = decode(data)
     keys = settings(text)
     devices = [
         key.removesuffix(".present") for key in keys if key.endswith(".present") and _on(keys, key)

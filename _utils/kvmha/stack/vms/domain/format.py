@@ -35,20 +35,21 @@ _WRAPPERS = ("domain", "devices")
 _KEYED = ("disk", "interface", "channel", "watchdog", "hostdev")
 
 
-def parse(text: str, *, where: str = "domain XML") -> Element:
+def parse(text: str | bytes, *, where: str = "domain XML") -> Element:
     """Return the root of a domain XML; raise KvmhaError, naming ``where``, if it is none."""
-    if is_unfinished(text):
-        command = xml_text.parse(text, where).get("command", "")
-        raise KvmhaError(f"{where}: the restore of this VM has not finished", hint=command)
     hint = "repair the file, or move it away"
     root = xml_text.parse(text, where, hint=hint, limit=limits.DOMAIN, remove_blank_text=True)
+    if root.tag == _UNFINISHED:
+        command = root.get("command", "")
+        raise KvmhaError(f"{where}: the restore of this VM has not finished", hint=command)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(
             f"{where} has a DOCTYPE", hint="remove the DOCTYPE; libvirt never writes one"
         )
     if root.tag != "domain":
         raise KvmhaError(f"{where} describes a <{root.tag}>, not a <domain>")
-    for remark in root.xpath(_ALONE) if "<!--" in text or "<?" in text else ():
+    may_have_remarks = isinstance(text, bytes) or "<!--" in text or "<?" in text
+    for remark in root.xpath(_ALONE) if may_have_remarks else ():
         remark.getparent().addprevious(remark)  # an element with only comments is empty
     for element in root.iterfind("metadata/*"):
         if (ours := _OUR_METADATA.match(element.tag)) and int(ours[1]) > 1:
