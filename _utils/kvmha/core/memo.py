@@ -1,7 +1,8 @@
-"""Work that a plan of many VMs would repeat for each of them is done once.
+"""The two caches that ``functools`` lacks. Callers must not modify a cached result.
 
-What is read from the host is remembered only within ``one_look``, which changes nothing: so the
-next plan, and every change, reads it anew. Callers must not modify what they get.
+``once_per_look`` is for reading from the host. It caches only within ``one_look``, a block that
+changes nothing, so the next plan and every change read again. ``derived`` is for pure functions of
+objects that cannot be hashed.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _NEW_OBJECTS = 500_000
 
 
 class _Same:
-    """A key for one object, whatever it contains. It keeps the object, and so its id, in use."""
+    """A key that compares by identity. It keeps its object alive, so that the ID is not reused."""
 
     __slots__ = ("value",)
 
@@ -41,7 +42,7 @@ def _key(value: Any) -> _Same | str:
 
 @contextmanager
 def one_look() -> Iterator[None]:
-    """Let ``once`` remember for as long as a block that changes nothing; not in its threads."""
+    """Enable ``once_per_look`` in a block that changes nothing, but not in its other threads."""
     before = _SEEN.set({})
     try:
         yield
@@ -49,42 +50,28 @@ def one_look() -> Iterator[None]:
         _SEEN.reset(before)
 
 
-def once(key: Hashable, read: Callable[[], R]) -> R:
-    """Return what ``read`` does; within ``one_look``, what it did the first time for ``key``."""
-    seen = _SEEN.get()
-    if seen is None:
-        return read()
-    if key not in seen:
-        seen[key] = read()
-    result: R = seen[key]
-    return result
-
-
 def once_per_look(function: Callable[P, R]) -> Callable[P, R]:
-    """Call ``function`` by ``once``; arguments but texts must be the very same objects."""
+    """Cache the results of ``function`` until ``one_look`` ends, and not at all outside of it.
+
+    Strings are compared by value, objects with a ``cache_key`` by that, and others by identity.
+    """
 
     @functools.wraps(function)
     def call(*args: P.args, **kwargs: P.kwargs) -> R:
+        if (seen := _SEEN.get()) is None:
+            return function(*args, **kwargs)
         given = (*args, *kwargs.values())  # kept with the result, so that their ids stay in use
-        key = (function, *kwargs, *[it if isinstance(it, str) else id(it) for it in given])
-        return once(key, lambda: (function(*args, **kwargs), given))[0]
-
-    return call
-
-
-def recent_per_look(function: Callable[P, R]) -> Callable[P, R]:
-    """Within ``one_look``, remember the last two results: for large ones, such as XML trees."""
-
-    @functools.wraps(function)
-    def call(*args: P.args, **kwargs: P.kwargs) -> R:
-        recent: Callable[..., R] = once(call, lambda: functools.lru_cache(maxsize=2)(function))
-        return recent(*args, **kwargs)
+        keys = [it if isinstance(it, str) else getattr(it, "cache_key", id(it)) for it in given]
+        if (key := (function, *kwargs, *keys)) not in seen:
+            seen[key] = function(*args, **kwargs), given
+        result: R = seen[key][0]
+        return result
 
     return call
 
 
 def derived(function: Callable[P, R]) -> Callable[P, R]:
-    """Remember the latest results of a pure function of frozen objects, such as a ClusterSpec."""
+    """Cache the latest results of a pure function of frozen objects, such as a ClusterSpec."""
 
     @functools.lru_cache(maxsize=_KEPT)
     def result(*keys: _Same | str) -> R:

@@ -49,6 +49,8 @@ class Result:
 class Runner:
     """Runs programs and counts them (``started``)."""
 
+    cache_key = "runner"  # all runners get the same output: see ``memo.once_per_look``
+
     def __init__(self) -> None:
         self.started = 0
 

@@ -11,7 +11,7 @@ from kvmha import __version__
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import once, one_look
+from kvmha.core.memo import once_per_look, one_look
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
@@ -239,5 +239,6 @@ class StepPlanner:
             return planned | {"error": f"the Salt master has no {lacking}", "is_refused": False}
         return planned
 
+    @once_per_look
     def _is_on_master(self, url: str) -> bool:
-        return once(("image", url), lambda: bool(self.salt["cp.stat_file"](url)))
+        return bool(self.salt["cp.stat_file"](url))

@@ -10,7 +10,7 @@ from typing import Any
 
 from kvmha.core import files, limits, secrets, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
-from kvmha.core.memo import once
+from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.agents.state import KEEP
@@ -37,11 +37,16 @@ def query(runner: Runner, cib_file: str | None = None) -> str | None:
     if cib_file is not None:
         return _read(Path(cib_file))
     try:
-        return masking.of_cib(once("CIB", lambda: runner.run(["cibadmin", "--query"]).stdout))
+        return masking.of_cib(_live(runner))
     except CommandFailed as error:
         if error.returncode in NOT_CONNECTED:
             return None
         raise
+
+
+@once_per_look
+def _live(runner: Runner) -> str:
+    return runner.run(["cibadmin", "--query"]).stdout
 
 
 def _read(path: Path) -> str:

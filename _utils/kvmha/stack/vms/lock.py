@@ -13,7 +13,7 @@ from pathlib import Path
 
 from kvmha.core import files, printable
 from kvmha.core.errors import TimedOut
-from kvmha.core.memo import once
+from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
 from kvmha.stack.history import caller
@@ -83,9 +83,14 @@ def is_blocked(folder: str) -> bool:
     return is_blocking(holder(folder))
 
 
+@once_per_look
+def _cached_holder(folder: str) -> str:
+    return holder(folder)
+
+
 def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
     """Return a deployment's ``plan`` for a VM; only a note if that ``is_blocked``."""
-    vm, job = Path(folder).name, once((holder, folder), lambda: holder(folder))
+    vm, job = Path(folder).name, _cached_holder(folder)
     if is_blocking(job):
         job = caller.started_by(job, _user(folder))
         return Plan(notes=(f"{vm} is left out, because it is busy with {job}",))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Any
@@ -9,7 +10,6 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import recent_per_look
 from kvmha.stack.pacemaker.cib.types import Exact, Types
 
 # What `cibadmin --empty` of Pacemaker 2.1 prints: the base of a plan before there is a cluster.
@@ -124,7 +124,7 @@ def parse(text: str | bytes, name: str = "the CIB") -> Any:
     return root
 
 
-@recent_per_look
+@functools.lru_cache(maxsize=2)  # the trees are large
 def view(text: str) -> Any:
     """Return ``parse(text)`` for a caller that does not modify it."""
     return parse(text)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import functools
 import uuid
 from collections.abc import Mapping
 from dataclasses import field
@@ -12,7 +13,7 @@ from lxml import etree
 from kvmha.core import values
 from kvmha.core.errors import InvalidInput, Problem, Refused
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import derived, recent_per_look
+from kvmha.core.memo import derived
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec, xml_path
@@ -313,7 +314,7 @@ def parse_stored(spec: ClusterSpec, vm: Vm, text: str) -> domain.Element:
     return _parse(text, where=xml_path(spec, vm))
 
 
-@recent_per_look
+@functools.lru_cache(maxsize=2)  # the trees are large
 def _parse(text: str, *, where: str) -> domain.Element:
     root = domain.parse(text, where=where)
     cdrom.restore_formats(root)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.core.memo import once
+from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -55,7 +55,7 @@ def _problems(
 ) -> Iterator[str]:
     node = spec.name_of_minion(minion)
     cards = [(vm, it) for vm, root in roots if node not in vm.avoid for it in root.xpath(_TAGGED)]
-    version = once("libvirt's version", lambda: _libvirt_version(runner)) if cards else ""
+    version = _libvirt_version(runner) if cards else ""
     for vm, card in cards:
         tags = card.xpath("vlan/tag/@id")
         cannot, device = f"{vm.name} cannot use VLAN {', '.join(tags)}", f"eth0.{tags[0]}"
@@ -92,6 +92,7 @@ def _filters(bridge: str) -> bool:
     return (files.read(NET / bridge / "bridge/vlan_filtering") or "").strip() == "1"
 
 
+@once_per_look
 def _libvirt_version(runner: Runner) -> str:
     printed = runner.run(["virsh", "--version"]).stdout if shutil.which("virsh") else ""
     return number[0] if (number := re.search(r"\d+(\.\d+)+", printed)) else ""

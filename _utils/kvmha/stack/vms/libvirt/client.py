@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import once
+from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.stack.vms.domain.format import NAMESPACE
 from kvmha.stack.vms.libvirt import format_virsh
@@ -110,7 +110,7 @@ class Libvirt:
 
     def __init__(self, runner: Runner, uri: str = SYSTEM, backend: str = "") -> None:
         self._runner = runner
-        self._uri = uri
+        self._uri = self.cache_key = uri
         self.backend = backend or (BINDING if Binding.is_here() else VIRSH)
         self._does = Binding(uri) if self.backend == BINDING else Virsh(runner, uri)
 
@@ -134,8 +134,12 @@ class Libvirt:
 
     def is_active(self, name: str) -> bool:
         """Tell whether domain ``name`` exists as a process now, be it paused."""
-        domain = once(("domains", self._uri), self.domains).get(name)
+        domain = self._cached_domains().get(name)
         return domain is not None and domain.active
+
+    @once_per_look
+    def _cached_domains(self) -> dict[str, Domain]:
+        return self.domains()
 
     def standing(self, kind: str) -> dict[str, Standing]:
         """Return every object of a kind by name, with one program."""
@@ -198,6 +202,7 @@ class Libvirt:
         """Return the CPU models that libvirt has a name for."""
         return self._ask(("cpu-models", arch), lambda it: it.getCPUModelNames(arch), str.split)
 
+    @once_per_look
     def qemu_devices(self, arch: str) -> tuple[str, set[str]]:
         """Return the path of the default QEMU for ``arch``, and its names for devices."""
         text = self._ask(("capabilities",), lambda it: str(it.getCapabilities()), str)

@@ -14,7 +14,6 @@ from os.path import realpath
 from lxml.builder import E
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.memo import once
 from kvmha.core.xml_text import text_of
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.libvirt.client import Libvirt
@@ -61,7 +60,7 @@ def _unknown_cards(libvirt: Libvirt, roots: Mapping[str, Element]) -> Iterator[t
     if not any(models.values()):
         return
     try:
-        qemu, devices = once("QEMU's devices", lambda: libvirt.qemu_devices("x86_64"))
+        qemu, devices = libvirt.qemu_devices("x86_64")
     except KvmhaError:
         return
     for name, root in roots.items():
