@@ -28,7 +28,6 @@ from kvmha.stack.vms.domain.format import NAMESPACE, OWNED, Element
 from kvmha.stack.vms.domain.identity import derived_mac
 from kvmha.stack.vms.domain.overlays import base_of
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, snippet
-from kvmha.upgrades.vm_backups import add_missing_disks
 
 _WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
 _FIRMWARE = re.compile(
@@ -68,7 +67,10 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     It has only ``disks``, without their sources, and no UUID. Raises KvmhaError if it is no VM.
     """
     root = copy.deepcopy(saved)
-    add_missing_disks(root, (disk.target for disk in disks))
+    if missing := [disk.target for disk in disks if disk_of(root, disk.target) is None]:
+        from kvmha.upgrades.vm_backups import add_missing_disks  # noqa: PLC0415 - ADR 80
+
+        add_missing_disks(root, dict.fromkeys(missing))
     if root.xpath("os/boot/@dev") == BOOT_ORDER:  # it comes back with the drive, as the pillar's
         etree.strip_elements(root.find("os"), "boot")
     anew, kept = set(root.xpath(_ANEW)), _kept(root, disks)

@@ -26,13 +26,13 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.firmware.desired_xml import store_path
 from kvmha.stack.vms.format_image import HEADER, identify, qcow2_header
 from kvmha.stack.vms.tasks.child import Advance, in_child
-from kvmha.upgrades.vm_backups import STRAY_FIRMWARE
 
 _XML, _FIRMWARE = "domain.xml", "firmware/"
 _NAME = r"\w[\w.-]*"
 _TARGET = r"[a-z]{3,8}"
 _TPM = rf"tpm/tpm(2|1\.2)/\.?{_NAME}"
-_FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{STRAY_FIRMWARE})", re.ASCII)
+_VARIABLES = rf"{_NAME}_VARS\.(fd|qcow2)"
+_FILE = re.compile(rf"domain\.xml|{_TARGET}\.qcow2|{_FIRMWARE}({_TPM}|{_VARIABLES})", re.ASCII)
 # These files are held in memory. The UEFI variables of an ARM guest have 64 MiB.
 _VARIABLES_BYTES, _TPM_BYTES, _TPM_FILES = 65 * MIB, 4 * MIB, 32
 
@@ -298,7 +298,7 @@ class _Folder:
         if not is_draft and (manifest.vm, manifest.name) != self.path.parts[-2:]:
             yield "it describes another backup"
         for file in manifest.checksums:
-            if not _FILE.fullmatch(file):
+            if not (_FILE.fullmatch(file) or _is_stray(file)):
                 yield f"it names the file {printable.short(ascii(file))}"
         if len(self._tpm_names()) > _TPM_FILES:
             yield f"it names more than {_TPM_FILES} files of a TPM"
@@ -311,3 +311,9 @@ class _Folder:
             is_valid = is_size and re.fullmatch(_TARGET, disk.target)
             if not is_valid or disk.format not in ("raw", "qcow2") or len({*disks}) < len(disks):
                 yield "its list of disks is invalid"
+
+
+def _is_stray(file: str) -> bool:
+    from kvmha.upgrades.vm_backups import is_stray_file  # noqa: PLC0415 - ADR 80
+
+    return is_stray_file(file)
