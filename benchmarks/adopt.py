@@ -18,7 +18,7 @@ from kvmha.core.values import MIB
 from kvmha.operations.vm.adoption.originals import Originals
 from kvmha.operations.vm.adoption.transfer import Transfer
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.tasks import tasks
 from kvmha.stack.vms.tasks.record import ADOPTION
 from tests.support.real import libvirtd
@@ -47,7 +47,7 @@ def measure(results: Measured, data: int, runs: int, say: Callable[[str], None])
         tempfile.TemporaryDirectory() as top,
         libvirtd.private(Path(top), libvirtd.QEMU_CONF) as uri,
     ):
-        virsh, disk, home = Virsh(Runner(), uri), Path(top, "disk.raw"), Path(top, "store/old1")
+        virsh, disk, home = Libvirt(Runner(), uri), Path(top, "disk.raw"), Path(top, "store/old1")
         with files.replacing(disk) as stream:
             stream.writelines([os.urandom(MIB)] * data)
         for name, copy in [(PEER, _by_virsh), (OURS, _by_kvmha)] * runs:
@@ -62,12 +62,12 @@ def measure(results: Measured, data: int, runs: int, say: Callable[[str], None])
             files.rename(next(Path(top).glob("disk.raw*")), disk)
 
 
-def _by_virsh(virsh: Virsh, home: Path) -> None:
+def _by_virsh(virsh: Libvirt, home: Path) -> None:
     options = ("--format", "qcow2", "--transient-job", "--wait", "--pivot")
     virsh.run("blockcopy", "old1", "vda", f"{home}/vda.qcow2", *options, timeout=3600)
 
 
-def _by_kvmha(virsh: Virsh, home: Path) -> None:
+def _by_kvmha(virsh: Libvirt, home: Path) -> None:
     originals = Originals(
         Runner(), load(pillar_of("/dev/disk/by-id/scsi-store", home.parent)), virsh.uri
     )

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import ipaddress
 import os
-import shlex
 import shutil
 import socket
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from lxml.builder import E
@@ -37,7 +37,6 @@ FIRMWARE = {
     "UEFI": "os/enum[@name='firmware'][value='efi']",
     "Secure Boot": "os/loader/enum[@name='secure'][value='yes']",
 }
-_MARK = "==next=="
 
 
 class Host:
@@ -45,7 +44,7 @@ class Host:
 
     def __init__(self, runner: Runner, uri: str = SYSTEM) -> None:
         self.libvirt = Libvirt(runner, uri)
-        self._runner, self._uri = runner, uri
+        self._runner = runner
         self._printed: dict[tuple[str | None, ...], str | KvmhaError] = {}
         self._active: dict[str, set[str]] = {}
 
@@ -70,9 +69,8 @@ class Host:
 
     def too_old_for_tpm(self) -> str:
         """Return why this host cannot hand over a TPM's shared state, or nothing."""
-        return migration_blockers.shared_tpm(
-            libvirt=self.version("virsh"), swtpm=self.version("swtpm")
-        )
+        swtpm = migration_blockers.version_in(self._run("swtpm", "--version"))
+        return migration_blockers.shared_tpm(libvirt=self.libvirt_version(), swtpm=swtpm)
 
     def cpu(self, virttype: str) -> HostCpu | Unknown:
         """Return the CPU that the hypervisor ``virttype`` offers."""
@@ -106,38 +104,34 @@ class Host:
         """Return libvirt's identity of this host; nothing if it does not answer."""
         return "".join(self.capability("host/uuid/text()"))
 
-    def version(self, program: str) -> migration_blockers.Version:
-        """Return the version of ``program``; that of virsh is libvirt's."""
-        return migration_blockers.version_in(self._run(program, "--version"))
+    def libvirt_version(self) -> migration_blockers.Version:
+        """Return the version of the installed libvirt."""
+        return migration_blockers.version_in(self._cached(("version",), self.libvirt.version))
 
     def virsh(self, *words: str, stdin: str | None = None) -> str:
         """Return virsh's output. The connection is writable: domcapabilities demands it."""
-        return self._run("virsh", "-q", "-c", self._uri, *words, stdin=stdin)
+        run = partial(self.libvirt.run, *words, xml=stdin, timeout=_TIMEOUT)
+        return self._cached((*words, stdin), run)
 
     def prefetch(self, commands: Sequence[Sequence[str]]) -> None:
         """Answer many later calls of ``virsh`` with one program.
 
-        Its exit code is that of the last command only. So after any error message nothing is
-        kept, and each call runs alone and gets its own error.
+        After any error nothing is kept, so each call runs alone and gets its own error.
         """
-        virsh = ("virsh", "-q", "-c", self._uri)
-        commands = [words for words in commands if (*virsh, *words, None) not in self._printed]
+        commands = [words for words in commands if (*words, None) not in self._printed]
         if len(commands) < 2:
             return
-        script = f"; echo {_MARK}; ".join(map(shlex.join, commands))
         with suppress(KvmhaError):
-            done = self._runner.run([*virsh, script], timeout=_TIMEOUT)
-            outputs = done.stdout.split(_MARK)
-            if not done.stderr.strip() and len(outputs) == len(commands):
-                for words, output in zip(commands, outputs, strict=True):
-                    key = (*virsh, *words, None)
-                    self._printed[key] = output.lstrip("\n")
+            outputs = self.libvirt.run_batch(commands, timeout=_TIMEOUT)
+            self._printed |= zip(((*words, None) for words in commands), outputs, strict=True)
 
-    def _run(self, *argv: str, stdin: str | None = None) -> str:
-        key = (*argv, stdin)
+    def _run(self, *argv: str) -> str:
+        return self._cached(argv, lambda: self._runner.run(argv, timeout=_TIMEOUT).stdout)
+
+    def _cached(self, key: tuple[str | None, ...], run: Callable[[], str]) -> str:
         if key not in self._printed:
             try:
-                self._printed[key] = self._runner.run(argv, stdin=stdin, timeout=_TIMEOUT).stdout
+                self._printed[key] = run()
             except KvmhaError as error:
                 self._printed[key] = error
         if isinstance(printed := self._printed[key], KvmhaError):

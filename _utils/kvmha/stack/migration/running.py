@@ -50,7 +50,7 @@ def _described(host: Host, name: str, root: Any) -> Running:
 
 def _blockers(host: Host, name: str, root: Any) -> Iterator[str]:
     parts = migration_blockers.certain(root) or list(
-        migration_blockers.too_new(root, host.version("virsh"))
+        migration_blockers.too_new(root, host.libvirt_version())
     )
     yield from (f"it runs with {part} (hint: {_REMOVE})" for part in parts)
     if not parts and migration_blockers.is_up_to_qemu(root):

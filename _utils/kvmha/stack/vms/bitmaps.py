@@ -16,7 +16,7 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.leases import virtlockd
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.snapshots import apparmor, layers
 
 PREFIX = "kvmha-"
@@ -29,7 +29,7 @@ def checkpoint(bitmap: str, targets: Collection[str]) -> str:
     return xml_text.text_of(root)
 
 
-class Bitmaps(Virsh):
+class Bitmaps(Libvirt):
     """Those of the domain ``name`` on this host. The caller has the VM's lock."""
 
     def __init__(self, runner: Runner, uri: str, name: str) -> None:

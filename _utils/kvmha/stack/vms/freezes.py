@@ -21,12 +21,11 @@ from kvmha.core.wait import pause
 from kvmha.model.vms import Vm
 from kvmha.stack.vms import stalls
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.libvirt.virsh import Virsh, failed
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 SECONDS = 600  # Windows' agent allows a minute for each stage of VSS
 THAW_PAUSES = (0, 2, 10)  # seconds before each repetition
 _AGENT = "devices/channel/target[@name='org.qemu.guest_agent.0'][@state='connected']"
-_ALONE = ("setsid", "--fork", "--wait", "sh", "-c", 'trap "" HUP INT PIPE TERM; exec "$@" 2>&1')
 _LONGEST_REASON = 300
 
 
@@ -54,6 +53,10 @@ class Freezer:
     uri: str
     name: str
 
+    @property
+    def _libvirt(self) -> Libvirt:
+        return Libvirt(self.runner, self.uri)
+
     def run(self, verb: Sequence[str], documents: Sequence[str], *, freeze: bool) -> Freeze:
         """Run ``verb`` with the domain and the XML ``documents``, also if the freeze fails.
 
@@ -66,9 +69,9 @@ class Freezer:
                 files.write(f"{folder}/{number}", text, mode=0o600)
                 # This path ends with the job, so its command cannot come in the midst of the next.
                 command.append(f"{Path('/proc/self').resolve()}/root{folder}/{number}")
-            said, outcome = self._frozen(command) if freeze else (self._all(command)[0], Freeze())
-        if error := _error_in(said):
-            raise failed(self.uri, (*verb, self.name), error)
+            output, outcome = self._frozen(command) if freeze else (self._all(command)[0], Freeze())
+        if error := _error_in(output):
+            raise self._libvirt.error((*verb, self.name), error)
         return outcome
 
     def thaw(self) -> bool:
@@ -76,7 +79,7 @@ class Freezer:
         for seconds in THAW_PAUSES:
             pause(seconds)
             try:
-                Virsh(self.runner, self.uri).run("domfsthaw", self.name)
+                self._libvirt.run("domfsthaw", self.name)
             except CommandFailed:
                 continue
             return True
@@ -85,7 +88,7 @@ class Freezer:
     def _frozen(self, command: Sequence[str]) -> tuple[str, Freeze]:
         """Return the output of ``command``, and the outcome of the freeze around it."""
         try:
-            froze, said, thawed = self._all(
+            froze, output, thawed = self._all(
                 ["domfsfreeze", self.name], command, ["domfsthaw", self.name]
             )
         except CommandFailed as error:
@@ -96,16 +99,15 @@ class Freezer:
         if was_asked and _error_in(thawed) and not self.thaw():
             if was_frozen:
                 raise self._may_be_frozen(reason)
-            return said, Freeze(error=str(self._may_be_frozen(reason)), is_thawed=False)
+            return output, Freeze(error=str(self._may_be_frozen(reason)), is_thawed=False)
         reason = reason or ("" if was_frozen else "the guest agent froze no filesystem")
-        return said, Freeze(not reason, reason)
+        return output, Freeze(not reason, reason)
 
     def _all(self, *commands: Sequence[str]) -> list[str]:
         """Return the output of each command. One that virsh did not finish has an error."""
         mark = uuid.uuid4().hex  # errors quote the guest, which must not know it
         line = "; ".join(f"{shlex.join(command)}; echo {mark}" for command in commands)
-        argv = [*_ALONE, "sh", "virsh", "--connect", self.uri, line]
-        *finished, rest = self.runner.run(argv, ok=None, timeout=SECONDS).stdout.split(mark)
+        *finished, rest = self._libvirt.run_detached(line, timeout=SECONDS).split(mark)
         return finished + [f"error: virsh ended early\n{rest}"] * (len(commands) - len(finished))
 
     def _may_be_frozen(self, reason: str) -> KvmhaError:

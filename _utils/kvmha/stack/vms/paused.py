@@ -11,7 +11,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 _STATES = "/run/libvirt/qemu"
 _IO_ERROR = b"<domstatus state='paused' reason='ioerror'"
@@ -32,7 +32,7 @@ def io_causes(runner: Runner, uri: str, vms: Sequence[str]) -> dict[str, str]:
     """Return the failing disks of each of ``vms`` whose QEMU responds in time."""
     if not vms:
         return {}
-    virsh = partial(Virsh(runner, uri).run, "domblkerror", timeout=_ASK_SECONDS)
+    virsh = partial(Libvirt(runner, uri).run, "domblkerror", timeout=_ASK_SECONDS)
     outputs, _ = at_once({vm: partial(virsh, vm) for vm in vms}, _ASK_SECONDS + 1)
     causes = {
         vm: ", ".join(f"its disk {disk} {_CAUSES[why]}" for disk, why in _DISK_ERROR.findall(text))

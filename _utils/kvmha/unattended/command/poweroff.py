@@ -23,7 +23,7 @@ from kvmha.stack.notifications import outbox
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.storage.lockspaces import lockspaces
 from kvmha.stack.vm_backup.desired import TIMER
-from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.processes import guest_processes
 from kvmha.stack.vms.tasks import tasks
 from kvmha.unattended import poweroff_request
@@ -126,11 +126,11 @@ class Shutdown:
         tasks.end_all("for the power-off")
 
     def _tell(self, verb: str, guests: Collection[str]) -> None:
-        """Run virsh for each guest, without waiting long. One that boots misses the first time."""
-        now, virsh = self.request.now(), ["virsh", "--connect", SYSTEM, verb, "--domain"]
+        """Send ``verb`` to each guest, and wait only briefly. A booting guest needs it again."""
+        now, send = self.request.now(), partial(Libvirt(self.runner).run, verb, "--domain")
         due = [name for name in guests if now >= self._sent.get((verb, name), 0) + _ASK_AGAIN]
         self._sent |= {(verb, name): now for name in due}
-        at_once({name: partial(self.runner.run, [*virsh, name]) for name in due}, 1)
+        at_once({name: partial(send, name) for name in due}, 1)
 
     def _stop_cluster(self) -> bool:
         """Take the next step; return True when guests, storage and Pacemaker have stopped here."""

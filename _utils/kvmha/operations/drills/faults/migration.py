@@ -10,7 +10,7 @@ from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
 from kvmha.operations.drills.faults.healing import Piece
 from kvmha.operations.drills.system_orders import move_command
 
-_VIRSH = "virsh --quiet --connect qemu:///system"
+_VIRSH = "virsh --quiet --connect qemu:///system"  # for the shell scripts
 _BEGINS_WITHIN = 120  # seconds
 # A small guest migrates in less time than a busy host needs to start virsh. So one virsh is ready
 # before the move, and the migration is slowed down. libvirt accepts the abort from the moment at
@@ -52,7 +52,9 @@ def prepare(here: Here, arguments: Facts) -> Prepared:
             hint="choose a VM with migrate: true that may run on another host",
         )
     processes.prepare_guest(here, arguments)
-    speed = here.runner.run([*_VIRSH.split(), "migrate-getspeed", vm.name]).stdout.strip()
+    from kvmha.stack.vms.libvirt.client import Libvirt  # noqa: PLC0415 - ADR 80
+
+    speed = Libvirt(here.runner).run("migrate-getspeed", vm.name).strip()
     # The VM may have left. The move is cleared first: without the pin, it would begin again.
     healing = (
         f"timeout 20 {_VIRSH} migrate-setspeed {shlex.join([vm.name, speed])}\n"

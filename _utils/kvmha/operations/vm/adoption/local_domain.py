@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError, TimedOut
+from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
@@ -25,12 +25,11 @@ from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, may_be_at
 from kvmha.stack.vms.firmware import firmware
 from kvmha.stack.vms.libvirt import format_conf, format_virsh
-from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.desired import QEMU_CONF
 from kvmha.stack.vms.open_ports import open_consoles
 
 _ALIASES = "/dev/disk/by-id"
-_VIRSH = ["virsh", "-c", SYSTEM]
 
 
 def observe(runner: Runner, name: str) -> Observed:
@@ -38,12 +37,13 @@ def observe(runner: Runner, name: str) -> Observed:
 
     ``xml`` is that of its next start, without secrets.
     """
-    domain = Libvirt(runner).domains().get(name)
+    libvirt = Libvirt(runner)
+    domain = libvirt.domains().get(name)
     if domain is None:
         return Observed()
-    info = format_virsh.info(runner.run([*_VIRSH, "dominfo", name]).stdout)
+    info = format_virsh.info(libvirt.run("dominfo", name))
     persistent = info.get("Persistent") == "yes"
-    snapshots = runner.run([*_VIRSH, "snapshot-list", "--name", name]).stdout.split()
+    snapshots = libvirt.run("snapshot-list", "--name", name).split()
     text = xml(runner, name, inactive=persistent, secrets=True)
     settings = format_conf.parse(files.read(QEMU_CONF) or "")
     return Observed(
@@ -61,11 +61,11 @@ def observe(runner: Runner, name: str) -> Observed:
 def xml(runner: Runner, name: str, *, inactive: bool, secrets: bool = False) -> str:
     """Return the XML of domain ``name``, with passwords when ``secrets``."""
     options = (["--inactive"] if inactive else []) + (["--security-info"] if secrets else [])
-    return runner.run([*_VIRSH, "dumpxml", *options, name]).stdout
+    return Libvirt(runner).run("dumpxml", *options, name)
 
 
 def facts(runner: Runner, spec: ClusterSpec, paths: Sequence[str]) -> dict[str, PathFacts]:
-    """Return ``paths`` as this node has them. Nobody looks where no part of a domain may be."""
+    """Return facts about ``paths`` on this node, but only where a domain's files may be."""
     return {it: _path(runner, it) if may_be_at(spec, it) else PathFacts() for it in paths}
 
 
@@ -84,7 +84,11 @@ def shut_down(
         if domain is None or not domain.active:
             return ""
         if pressed[0] % 15 == 0:
-            runner.run([*_VIRSH, "shutdown", name], ok=(0, 1))
+            try:
+                libvirt.run("shutdown", name)
+            except CommandFailed as error:
+                if error.returncode != 1:  # libvirt refuses if the domain has just stopped
+                    raise
             on_progress(f"{name} was asked to shut down")
         pressed[0] += 1
         return f"{name} is still running"
@@ -110,7 +114,7 @@ def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
         hint = f"salt-run kvmha.adopt_vm {name} test=True"
         raise KvmhaError(f"undefining {name} would delete its TPM: it has not moved", hint=hint)
     Libvirt(runner).set_autostart(name, False)
-    runner.run([*_VIRSH, "undefine", "--keep-nvram", "--checkpoints-metadata", name])
+    Libvirt(runner).run("undefine", "--keep-nvram", "--checkpoints-metadata", name)
     for path in paths:  # now the variable store can go, and the link to the TPM has gone
         firmware.keep(runner, path)
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -44,8 +43,8 @@ def observe(here: NodeContext, vm: str, filesystem: str = "") -> Observed:
 
 @looks
 def outside(here: NodeContext, filesystem: str = "") -> dict[str, Observed]:
-    """Return the same for each domain of this host that the cluster does not manage."""
-    if not shutil.which("virsh"):
+    """Return the adoption facts for each domain of this host that the cluster does not manage."""
+    if not Libvirt.is_installed():
         return {}
     view, foreign = _View(here, filesystem), set(adopted(host.cib()).values())
     names = (it for it in Libvirt(here.runner).domains() if not it.startswith("proof@"))

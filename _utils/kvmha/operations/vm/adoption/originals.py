@@ -22,7 +22,6 @@ from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.guard import chains
 from kvmha.stack.vms.leftovers import needed_by
 from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
-from kvmha.stack.vms.libvirt.virsh import Virsh
 
 # A copy would decrypt a disk, or end its sharing.
 _COPIABLE = "devices/disk[@device='disk'][not(readonly or shareable or transient or .//encryption)]"
@@ -32,7 +31,7 @@ class Originals:
     """The local disks of this host's domains, for the time of one call."""
 
     def __init__(self, runner: Runner, spec: ClusterSpec, uri: str = SYSTEM) -> None:
-        self._runner, self._spec, self._virsh = runner, spec, Virsh(runner, uri)
+        self._runner, self._spec, self._libvirt = runner, spec, Libvirt(runner, uri)
 
     def copies(self, root: Element, folder: str) -> Iterator[Copy]:
         """Yield the disks of the domain ``root`` that need a copy in ``folder``."""
@@ -66,7 +65,7 @@ class Originals:
 
     @cached_property
     def _paths_by_domain(self) -> dict[str, set[Path]]:
-        libvirt, found = Libvirt(self._runner, self._virsh.uri), {}
+        libvirt, found = self._libvirt, {}
         for name, text in libvirt.xmls(list(libvirt.domains())).items():
             root = domain.parse(text)
             for disk in root.xpath("devices/disk[source/@volume]"):
@@ -87,8 +86,10 @@ class Originals:
 
     @cached_property
     def _pool_folders(self) -> list[str]:
-        names = Libvirt(self._runner, self._virsh.uri).active("pool")
-        pools = (xml_text.parse(self._virsh.run("pool-dumpxml", "--pool", it), it) for it in names)
+        names = self._libvirt.active("pool")
+        pools = (
+            xml_text.parse(self._libvirt.run("pool-dumpxml", "--pool", it), it) for it in names
+        )
         return [str(pool.xpath("string(target/path)")) for pool in pools]
 
     def _path(self, disk: Element) -> str:
@@ -96,7 +97,7 @@ class Originals:
         if not volume:
             return str(disk.xpath("string(source/@file | source/@dev)"))
         try:
-            return self._virsh.run("vol-path", "--pool", pool, "--vol", volume).strip()
+            return self._libvirt.run("vol-path", "--pool", pool, "--vol", volume).strip()
         except CommandFailed as error:
             text = f"disk {overlays.target_of(disk)}: {error.output}"
             raise Refused(
@@ -130,7 +131,7 @@ class Originals:
         form = overlays.format_of(disk)
         if form in ("raw", "qcow2") and (image := images.inspect(path, format=form)):
             return values.rounded_up(image.size)
-        text = self._virsh.run("domblkinfo", root.findtext("name"), overlays.target_of(disk))
+        text = self._libvirt.run("domblkinfo", root.findtext("name"), overlays.target_of(disk))
         return int(re.findall(r"Capacity:\s*(\d+)", text)[0])
 
 

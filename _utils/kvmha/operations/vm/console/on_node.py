@@ -15,7 +15,7 @@ from kvmha.jobs.seal import Keys
 from kvmha.operations.vm.console.format_screenshot import as_png
 from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 _LINES, _BYTES = 10, 4096
 
@@ -39,8 +39,8 @@ class Consoles:
 @looks
 def consoles(here: NodeContext, vm: str, screenshot: bool = False) -> Consoles:
     """Return the consoles of ``vm``, with a picture of its screen on request."""
-    virsh = Virsh(here.runner, here.uri)
-    root = domain.parse(virsh.run("dumpxml", here.vm(vm).name))
+    libvirt = Libvirt(here.runner, here.uri)
+    root = domain.parse(libvirt.run("dumpxml", here.vm(vm).name))
 
     def first(path: str) -> str:
         return str(next(iter(root.xpath(f"devices/{path}")), ""))
@@ -56,7 +56,7 @@ def consoles(here: NodeContext, vm: str, screenshot: bool = False) -> Consoles:
         output=_last_lines(log) if log else (),
         screen=first("graphics[1]/@type"),
         address=first("graphics[1]/listen/@socket") or address,
-        png=Keys.with_master(here.minion.opts).seal(_screenshot(virsh, vm)) if screenshot else "",
+        png=Keys.with_master(here.minion.opts).seal(_screenshot(libvirt, vm)) if screenshot else "",
     )
 
 
@@ -67,7 +67,7 @@ def _last_lines(path: str) -> tuple[str, ...]:
     return ()
 
 
-def _screenshot(virsh: Virsh, vm: str) -> str:
+def _screenshot(libvirt: Libvirt, vm: str) -> str:
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
-        virsh.run("screenshot", vm, f"{folder}/screen")
+        libvirt.run("screenshot", vm, f"{folder}/screen")
         return base64.b64encode(as_png(Path(folder, "screen").read_bytes())).decode()

@@ -19,7 +19,7 @@ from kvmha.observing.readers import on_node as readers
 from kvmha.stack.disks.disk_sources import path_of
 from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.vms.libvirt import format_virsh
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 _BATCHES = 8  # of questions to guest agents: one that hangs delays only its batch
 _NEEDS = BASIC - {Aspect.MINION} | {Aspect.VM_BACKUPS}
@@ -93,7 +93,7 @@ def _addresses(here: NodeContext, vms: Sequence[str]) -> dict[str, tuple[str, ..
     """Ask the guest agents. virsh goes on after a failed command, and the last one cannot fail."""
     mark = uuid.uuid4().hex  # a guest names its interfaces, and must not know it
     commands = (f"domifaddr {shlex.quote(vm)} --source agent; echo {mark}" for vm in vms)
-    parts = Virsh(here.runner, here.uri).run("; ".join(commands)).split(mark)
+    parts = Libvirt(here.runner, here.uri).run("; ".join(commands)).split(mark)
     return {vm: format_virsh.addresses(part) for vm, part in zip(vms, parts, strict=False)}
 
 

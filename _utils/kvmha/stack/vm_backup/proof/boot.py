@@ -30,8 +30,7 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired import QEMU_LOGS, domain_uuid
 from kvmha.stack.vms.firmware.desired_xml import TPMS, store_name
 from kvmha.stack.vms.libvirt import selinux
-from kvmha.stack.vms.libvirt.client import PROOF
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import PROOF, Libvirt
 from kvmha.stack.vms.processes import guest_processes
 from kvmha.stack.vms.tasks.child import Advance
 from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
@@ -58,7 +57,7 @@ class Boot:
 
     def __init__(self, here: NodeContext, vm: Vm, backup: Backup) -> None:
         self._here, self._vm, self.backup = here, vm, backup
-        self._virsh, self.name = Virsh(here.runner, here.uri), f"{PROOF}{vm.name}"
+        self._libvirt, self.name = Libvirt(here.runner, here.uri), f"{PROOF}{vm.name}"
         uuid = domain_uuid(here.cluster.cluster.first_name, self.name)
         self.root, _ = desired_domain.hardware(backup.xml(), self.name, backup.disks)
         self.root.set("type", vm.type)
@@ -101,7 +100,7 @@ class Boot:
 
     def _boot(self, advance: Advance) -> None:
         seconds = (self._vm.start_timeout + self._here.cluster.deadlines.heartbeat) / 1000
-        guest = _Guest(self._virsh, self._vm, self.name, self._log, self.backup.folder)
+        guest = _Guest(self._libvirt, self._vm, self.name, self._log, self.backup.folder)
 
         def watch() -> None:
             files.remove_folder(self._scratch)  # QEMU has its files open, so a kill leaves none
@@ -119,7 +118,7 @@ class Boot:
             _while_running(self._here, xml, self.name, watch, seconds)
 
     def _qemu_user(self) -> str:
-        root = xml_text.parse(self._virsh.run("capabilities"), "the output of virsh capabilities")
+        root = xml_text.parse(self._libvirt.run("capabilities"), "the output of virsh capabilities")
         return str(root.xpath("string(host/secmodel[model='dac']/baselabel)")) or "+0"
 
     def _serve(self, servers: ExitStack, user: str, target: str) -> tuple[str, str]:
@@ -152,15 +151,15 @@ class Boot:
     def _clean_up(self) -> None:
         self._kill()
         with suppress(CommandFailed):
-            self._virsh.run("destroy", self.name)
+            self._libvirt.run("destroy", self.name)
         for folder in (self._scratch, self._sockets, self._tpm):
             files.remove_folder(folder)
 
 
-def agent_answers(virsh: Virsh, name: str) -> bool:
+def agent_answers(libvirt: Libvirt, name: str) -> bool:
     """Return True if the domain ``name`` runs on this host, and its guest agent answers."""
     with suppress(CommandFailed):
-        virsh.run("qemu-agent-command", name, '{"execute": "guest-ping"}')
+        libvirt.run("qemu-agent-command", name, '{"execute": "guest-ping"}')
         return True
     return False
 
@@ -196,9 +195,8 @@ def _while_running(
     limit = int(2 * (seconds + STALL_SECONDS))
     create = shlex.join(["create", "--autodestroy", str(xml)])
     stay = f"event --domain {name} --event lifecycle --loop --timeout {limit}"
-    argv = ["stdbuf", "-oL", "virsh", "--connect", here.uri, f"{create}; {stay}"]
     try:
-        here.runner.follow(argv, on_output, timeout=limit)
+        Libvirt(here.runner, here.uri).follow(f"{create}; {stay}", on_output, timeout=limit)
     except _Over:
         return
     except CommandFailed as error:
@@ -213,7 +211,7 @@ def _while_running(
 class _Guest:
     """The guest of the domain ``name``, whose console is in ``log`` and whose disks on ``nas``."""
 
-    virsh: Virsh
+    libvirt: Libvirt
     vm: Vm
     name: str
     log: Path
@@ -241,9 +239,9 @@ class _Guest:
             raise Silent(error.message, hint=hint) from None
 
     def _missing(self) -> str:
-        if agent_answers(self.virsh, self.name):
+        if agent_answers(self.libvirt, self.name):
             return ""
-        if self.name not in self.virsh.run("list", "--name").split():
+        if self.name not in self.libvirt.run("list", "--name").split():
             text = "the guest powered off, rebooted or crashed before it answered"
             raise Unbootable(text, hint=f"read {self.log}")
         monitor = self.vm.monitor

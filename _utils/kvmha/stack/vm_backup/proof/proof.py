@@ -24,7 +24,7 @@ from kvmha.stack.vm_backup.store.losses import record_loss
 from kvmha.stack.vm_backup.store.source import Backup, find
 from kvmha.stack.vm_backup.transfer.load import Damaged, verify
 from kvmha.stack.vms.domain.defaults import size_of
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.lock import refuse_busy
 from kvmha.stack.vms.processes import guest_processes
 from kvmha.stack.vms.tasks.tasks import Task, running
@@ -123,7 +123,7 @@ def _can_answer(here: NodeContext, vm: Vm) -> bool:
         vm.heartbeat == "serial"
         or (vm.monitor and vm.monitor.guest_agent)
         or store.history(here.cluster, vm).proofs.good.time
-        or agent_answers(Virsh(here.runner, here.uri), vm.name)
+        or agent_answers(Libvirt(here.runner, here.uri), vm.name)
     )
 
 

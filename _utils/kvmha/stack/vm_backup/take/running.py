@@ -27,7 +27,6 @@ from kvmha.stack.vms import bitmaps, freezes
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.overlays import target_of
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.libvirt.virsh import Virsh
 
 # libvirt has a private folder for each domain here; AppArmor and SELinux let QEMU listen in it.
 PRIVATE = Path("/var/lib/libvirt/qemu")
@@ -40,7 +39,7 @@ class Running:
 
     def __init__(self, here: NodeContext, vm: Vm) -> None:
         self._here, self._vm, self._name = here, vm, vm.name
-        self._virsh = Virsh(here.runner, here.uri).run
+        self._virsh = Libvirt(here.runner, here.uri).run
         self._bitmaps = bitmaps.Bitmaps(here.runner, here.uri, vm.name)
         self._freezer = freezes.Freezer(here.runner, here.uri, vm.name)
         self.scratch = Path(here.cluster.folder_of(vm), SCRATCH)

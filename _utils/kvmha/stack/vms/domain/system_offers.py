@@ -1,4 +1,4 @@
-"""What each host can run, recorded on the cluster's filesystems for the node that creates a VM.
+"""Each host's virtual hardware, recorded on the shared filesystems for the creation of VMs.
 
 A record stays while its host is down.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from kvmha.core import files, records
@@ -21,21 +22,18 @@ from kvmha.stack.vms.domain import hardware
 from kvmha.stack.vms.domain.hardware import Offer, Offers, Swtpm
 from kvmha.stack.vms.firmware.firmware import swtpm_id
 from kvmha.stack.vms.libvirt import selinux
-from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.migration_blockers import shared_tpm, version_in
 
 _TIMEOUT = 120.0  # seconds; libvirt starts QEMU to answer the first time
 
 
 def ask(runner: Runner, spec: ClusterSpec) -> Offer:
-    """Return what this host can run; raise KvmhaError if libvirt does not answer.
+    """Return this host's virtual hardware; raise KvmhaError if libvirt does not answer.
 
     A hypervisor that the host lacks is left out, and so are SELinux labels that VMs do not get.
     """
-
-    def virsh(*arguments: str) -> str:
-        return runner.run(["virsh", "-q", "-c", SYSTEM, *arguments], timeout=_TIMEOUT).stdout
-
+    virsh = partial(Libvirt(runner).run, timeout=_TIMEOUT)
     capabilities, by_hypervisor = virsh("capabilities"), {}
     for kind in ("kvm", "qemu"):
         with suppress(KvmhaError):
@@ -48,9 +46,8 @@ def ask(runner: Runner, spec: ClusterSpec) -> Offer:
 def _swtpm(runner: Runner) -> Swtpm | None:
     """Return None if swtpm is missing or broken, which must not hold up VMs without a TPM."""
     try:
-        swtpm, libvirt = (
-            version_in(runner.run([name, "--version"]).stdout) for name in ("swtpm", "virsh")
-        )
+        swtpm = version_in(runner.run(["swtpm", "--version"]).stdout)
+        libvirt = version_in(Libvirt(runner).version())
         return Swtpm(swtpm_id(), shared_tpm(libvirt=libvirt, swtpm=swtpm))
     except KvmhaError:
         return None

@@ -6,7 +6,6 @@ Source: "Setting VLAN tag" in https://libvirt.org/formatdomain.html.
 from __future__ import annotations
 
 import re
-import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
@@ -19,6 +18,7 @@ from kvmha.model.vms import Vm
 from kvmha.model.vms.networks import BRIDGE
 from kvmha.stack.vms.domain.desired import build
 from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 NET = Path("/sys/class/net")
 _TAGS_SINCE = 11  # the first libvirt that tags on a Linux bridge
@@ -94,5 +94,5 @@ def _filters(bridge: str) -> bool:
 
 @once_per_look
 def _libvirt_version(runner: Runner) -> str:
-    printed = runner.run(["virsh", "--version"]).stdout if shutil.which("virsh") else ""
+    printed = Libvirt(runner).version() if Libvirt.is_installed() else ""
     return number[0] if (number := re.search(r"\d+(\.\d+)+", printed)) else ""

@@ -23,8 +23,7 @@ from kvmha.stack.resources.parts import after
 from kvmha.stack.resources.system_ties import tie, untie
 from kvmha.stack.vms.leases import lockspace, virtlockd
 from kvmha.stack.vms.libvirt import configuration, desired, format_conf, selinux
-from kvmha.stack.vms.libvirt.client import SYSTEM
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 from kvmha.stack.vms.lock import refuse_busy, vm_locks
 
 
@@ -99,7 +98,7 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
         text = files.read(desired.LOCKD_CONF) or ""
         files.write(desired.LOCKD_CONF, format_conf.edit(text, desired.lockd_settings(spec)))
         configuration.restart(runner, service)
-        Virsh(runner, SYSTEM).run("list", timeout=300)  # it has now told virtlockd of the folder
+        Libvirt(runner, SYSTEM).run("list", timeout=300)  # it has now told virtlockd of the folder
         virtlockd.retake(old, folder)
     with files.opened(folder / "lock", "append") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)  # so that one of the hosts is the last

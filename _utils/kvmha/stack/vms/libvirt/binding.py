@@ -1,4 +1,4 @@
-"""libvirt by its Python binding. ``client`` has the calls.
+"""The backend of ``client`` that uses libvirt's Python binding.
 
 The binding is a C extension, built for one Python: it is imported when it is first asked for,
 and may not be there. A call that a stuck daemon does not answer cannot be broken off, so each
@@ -13,14 +13,14 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from kvmha.core.errors import CommandFailed
-from kvmha.stack.vms.libvirt.virsh import HINT, failed
+from kvmha.stack.vms.libvirt.virsh import HINT, command_line, failed
 
 TIMEOUT = 60.0
 T = TypeVar("T")
 
 
 class Binding:
-    """Answers by calls over one connection, opened by the first."""
+    """Makes all calls over one connection, which the first call opens."""
 
     def __init__(self, uri: str) -> None:
         self._uri = uri
@@ -36,7 +36,7 @@ class Binding:
         return True
 
     def call(self, command: tuple[str, ...], do: Callable[[Any], T]) -> T:
-        """Return what ``do`` makes of the connection; ``command`` is virsh's for it."""
+        """Return ``do(connection)``. Errors show ``command``, the equivalent in virsh."""
         library = importlib.import_module("libvirt")
         # Its own handler prints every error to standard error.
         library.registerErrorHandler(lambda *_: None, None)
@@ -54,7 +54,7 @@ class Binding:
         thread.start()
         thread.join(TIMEOUT)
         if thread.is_alive():
-            argv = ["virsh", "--quiet", "--connect", self._uri, *command]
+            argv = command_line(self._uri, command)
             raise CommandFailed(argv, None, f"stopped after {TIMEOUT:g} s", hint=HINT)
         error = answer.get("error")
         if isinstance(error, library.libvirtError):

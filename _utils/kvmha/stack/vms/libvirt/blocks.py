@@ -1,4 +1,4 @@
-"""The disks of running domains, by ``virsh``, which the resource agent needs anyway."""
+"""Extends the interface to libvirt with operations on the disks of running domains."""
 
 from __future__ import annotations
 
@@ -8,16 +8,14 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
-from kvmha.core.runner import Runner
 from kvmha.core.wait import pause
 from kvmha.stack.vms import stalls
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.libvirt import format_virsh
-from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.format_virsh import Block
 from kvmha.stack.vms.libvirt.migration_blockers import version_in
-from kvmha.stack.vms.libvirt.virsh import Virsh
 
 OnBytes = Callable[[int, int], None]  # takes how many are done, and of how many
 _LONGEST_PAUSE = 2.0  # seconds between polls
@@ -25,11 +23,8 @@ _LONGEST_PAUSE = 2.0  # seconds between polls
 _SYNCHRONOUS_SINCE = (7, 2)
 
 
-class Blocks(Virsh):
+class Blocks(Libvirt):
     """A ``target`` is the name of a disk in its domain, such as ``vda``."""
-
-    def __init__(self, runner: Runner, uri: str = SYSTEM) -> None:
-        super().__init__(runner, uri)
 
     def listed(self) -> dict[str, list[Block]]:
         """Return the disks of each active domain."""

@@ -1,16 +1,18 @@
-"""libvirt behind one small interface: docs/adr/0011-two-ways-to-libvirt-one-interface.md.
+"""The one interface to libvirt: docs/adr/0011-two-ways-to-libvirt-one-interface.md.
 
-``Libvirt`` answers in plain text and dataclasses, and raises one kind of error, whichever way it
-goes: by libvirt's Python binding where this Python can import it, by ``virsh`` elsewhere.
+``Libvirt`` returns plain text and dataclasses, and raises one kind of error with either backend:
+libvirt's Python binding where this Python can import it, and ``virsh`` elsewhere.
 """
 
 from __future__ import annotations
 
 import re
 import shlex
+import shutil
 from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
 from tempfile import TemporaryDirectory
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed
@@ -19,8 +21,10 @@ from kvmha.core.memo import once_per_look
 from kvmha.core.runner import Runner
 from kvmha.stack.vms.domain.format import NAMESPACE
 from kvmha.stack.vms.libvirt import format_virsh
-from kvmha.stack.vms.libvirt.binding import Binding
-from kvmha.stack.vms.libvirt.virsh import HINT, Virsh, last_error
+from kvmha.stack.vms.libvirt.virsh import HINT, PROGRAM, Virsh, command_line, failed, last_error
+
+if TYPE_CHECKING:
+    from kvmha.stack.vms.libvirt.binding import Binding
 
 SYSTEM = "qemu:///system"
 PROOF = "proof@"  # begins the name of the domain that boots a backup, and of no VM
@@ -31,7 +35,7 @@ STATES = {
     6: "crashed", 7: "pmsuspended",
 }  # fmt: skip
 _ACTIVE = ("running", "idle", "paused", "in shutdown", "crashed", "pmsuspended")
-# Of each kind: what the commands of virsh begin with, and the binding's methods.
+# For each kind: the prefix of virsh's commands, and the binding's methods.
 _PREFIX = {"domain": "", "network": "net-", "pool": "pool-"}
 _LIST = {"domain": "listAllDomains", "network": "listAllNetworks", "pool": "listAllStoragePools"}
 _FIND = {
@@ -50,15 +54,18 @@ _FORCE = 4  # VIR_DOMAIN_DEVICE_MODIFY_FORCE
 _ELEMENT = 2  # VIR_DOMAIN_METADATA_ELEMENT
 _CONVERT, _ARGV = "domxml-to-native", "qemu-argv"
 _STDIN, _MARK = "/dev/stdin", "==next=="
+_DETACHED = ("setsid", "--fork", "--wait", "sh", "-c", 'trap "" HUP INT PIPE TERM; exec "$@" 2>&1')
+# If the last option takes --help for its value, virsh runs the command. It must then find no VM.
+_NO_LIBVIRT = {"VIRSH_DEFAULT_CONNECT_URI": "test:///dev/null"}
 
 T = TypeVar("T")
 
 
 @immutable
 class Domain:
-    """One domain of this host, with its state in virsh's word.
+    """One domain of this host, with its state as virsh names it.
 
-    ``received`` and ``sent`` are the bytes of all its network cards, if libvirt has told any.
+    ``received`` and ``sent`` are the bytes of all its network cards, if libvirt reports any.
     """
 
     name: str
@@ -68,7 +75,7 @@ class Domain:
 
     @property
     def active(self) -> bool:
-        """Tell whether it exists as a process now, be it paused."""
+        """Whether it has a process, even a paused one."""
         return self.state in _ACTIVE
 
 
@@ -102,19 +109,79 @@ def _traffic(numbers: Mapping[str, int], direction: str) -> int | None:
 class Libvirt:
     """The libvirt daemon of this host.
 
-    ``uri`` defaults to that of the resource agent. ``backend`` is ``binding`` or ``virsh``; unsaid,
-    the binding is taken where it can be imported. ``kind`` of what follows is ``domain``,
-    ``network`` or ``pool``. Every method raises CommandFailed when the daemon does not answer or
-    does not do it, in libvirt's words and with the virsh command that shows it again.
+    ``uri`` defaults to that of the resource agent. ``backend`` is ``binding`` or ``virsh``; by
+    default the binding, if it can be imported. A method's ``kind`` is ``domain``, ``network`` or
+    ``pool``. If the daemon fails or refuses a request, methods raise CommandFailed with libvirt's
+    message and a virsh command that reproduces it.
     """
 
     def __init__(self, runner: Runner, uri: str = SYSTEM, backend: str = "") -> None:
         self._runner = runner
         self._uri = self.cache_key = uri
-        self.backend = backend or (BINDING if Binding.is_here() else VIRSH)
-        self._does = Binding(uri) if self.backend == BINDING else Virsh(runner, uri)
+        self._chosen, self._virsh = backend, Virsh(runner, uri)
 
-    # -- looking ---------------------------------------------------------------------------------
+    @property
+    def uri(self) -> str:
+        """The URI of the daemon."""
+        return self._uri
+
+    @property
+    def backend(self) -> str:
+        """``binding`` or ``virsh``."""
+        return VIRSH if isinstance(self._backend, Virsh) else BINDING
+
+    @cached_property
+    def _backend(self) -> Binding | Virsh:
+        """Chosen at its first use, since ``run`` and its variants need no binding."""
+        from kvmha.stack.vms.libvirt.binding import Binding  # noqa: PLC0415 - ADR 80
+
+        has_binding = self._chosen == BINDING if self._chosen else Binding.is_here()
+        return Binding(self._uri) if has_binding else self._virsh
+
+    # -- commands that always use virsh ----------------------------------------------------------
+
+    @staticmethod
+    def is_installed() -> bool:
+        """Return True if this host has virsh."""
+        return bool(shutil.which(PROGRAM))
+
+    def version(self) -> str:
+        """Return the version of the installed libvirt, without contacting the daemon."""
+        return self._runner.run([PROGRAM, "--version"]).stdout.strip()
+
+    def usage_error(self, *arguments: str) -> str:
+        """Return virsh's objection to a command, without running it; empty if virsh is missing."""
+        done = self._runner.attempt([PROGRAM, *arguments, "--help"], env=_NO_LIBVIRT)
+        return done.output.partition("\n")[0] if done and done.returncode else ""
+
+    def run(self, *arguments: str, xml: str | None = None, timeout: float = 60.0) -> str:
+        """Return the output of a virsh command that has no method; ``xml`` is its input."""
+        return self._virsh.run(*arguments, xml=xml, timeout=timeout)
+
+    def run_batch(self, commands: Sequence[Sequence[str]], *, timeout: float) -> list[str]:
+        """Return the output of each command, with one program; raise if any prints an error."""
+        script = f"; echo {_MARK}; ".join(map(shlex.join, commands))
+        done = self._runner.run(command_line(self._uri, [script]), timeout=timeout, hint=HINT)
+        outputs = done.stdout.split(_MARK)
+        if done.stderr.strip() or len(outputs) != len(commands):  # the exit code is the last one's
+            raise self.error([script], last_error(done.stderr))
+        return [output.lstrip("\n") for output in outputs]
+
+    def run_detached(self, script: str, *, timeout: float) -> str:
+        """Run commands in a virsh that outlives this process; return its output with its errors."""
+        argv = [*_DETACHED, "sh", PROGRAM, "--connect", self._uri, script]
+        return self._runner.run(argv, ok=None, timeout=timeout).stdout
+
+    def follow(self, script: str, on_output: Callable[[str], None], *, timeout: float) -> None:
+        """Run commands in virsh, and pass each line to ``on_output`` as soon as it is printed."""
+        argv = ["stdbuf", "-oL", PROGRAM, "--connect", self._uri, script]
+        self._runner.follow(argv, on_output, timeout=timeout)
+
+    def error(self, command: Sequence[str], message: str) -> CommandFailed:
+        """Return the error to raise for a ``command`` whose output has libvirt's ``message``."""
+        return failed(self._uri, command, message)
+
+    # -- queries ---------------------------------------------------------------------------------
 
     def domains(self, *, traffic: bool = False) -> dict[str, Domain]:
         """Return every domain but proofs by name, with one call or program; safe at any time.
@@ -133,7 +200,7 @@ class Libvirt:
         return domains_of(self._ask(command, ask, format_virsh.domstats))
 
     def is_active(self, name: str) -> bool:
-        """Tell whether domain ``name`` exists as a process now, be it paused."""
+        """Return True if the domain ``name`` has a process, even a paused one."""
         domain = self._cached_domains().get(name)
         return domain is not None and domain.active
 
@@ -146,16 +213,16 @@ class Libvirt:
         verb = f"{_PREFIX[kind]}list"
 
         def ask(connection: Any) -> dict[str, Standing]:
-            # What is transient has no autostart, and libvirt calls the question an error.
+            # A transient object has no autostart, and libvirt fails the query.
             return {
                 it.name(): Standing(bool(it.isActive()), bool(it.isPersistent() and it.autostart()))
                 for it in getattr(connection, _LIST[kind])()
             }
 
-        if isinstance(self._does, Binding):
-            return self._does.call((verb, "--all"), ask)
+        if not isinstance(self._backend, Virsh):
+            return self._backend.call((verb, "--all"), ask)
         commands = (f"{verb} --all --name", f"{verb} --name", f"{verb} --all --name --autostart")
-        output = self._does.run(f"; echo {_MARK}; ".join(commands))
+        output = self._backend.run(f"; echo {_MARK}; ".join(commands))
         there, active, autostart = (part.split() for part in output.split(_MARK))
         return {name: Standing(name in active, name in autostart) for name in there}
 
@@ -181,9 +248,9 @@ class Libvirt:
         virsh goes on after a failed command. That one is repeated alone, to raise its error.
         """
         parts: list[str] = []
-        if isinstance(self._does, Virsh) and len(names) > 1:
+        if isinstance(self._backend, Virsh) and len(names) > 1:
             commands = (f"dumpxml {shlex.quote(name)}; echo {_MARK}" for name in names)
-            parts = self._does.run("; ".join(commands)).split(_MARK)[:-1]
+            parts = self._backend.run("; ".join(commands)).split(_MARK)[:-1]
         read = dict(zip(names, parts, strict=True)) if len(parts) == len(names) else {}
         return {name: read.get(name, "").strip() or self.xml(name) for name in names}
 
@@ -217,7 +284,7 @@ class Libvirt:
         Only a timeout is raised. The conversion has side effects: use ``dry_run``.
         """
         try:
-            if isinstance(self._does, Virsh) and len(xmls) > 1:
+            if isinstance(self._backend, Virsh) and len(xmls) > 1:
                 return self._convert_all(xmls)
         except OSError:  # no room for the files
             pass
@@ -244,7 +311,7 @@ class Libvirt:
                 with files.opened(path := f"{folder}/{number}", "create") as stream:
                     stream.write(xml.encode())
                 commands.append(f"{_CONVERT} {_ARGV} {shlex.quote(path)}; echo --err {_MARK}")
-            argv = ["virsh", "--quiet", "--connect", self._uri, "; ".join(commands)]
+            argv = command_line(self._uri, ["; ".join(commands)])
             printed = self._runner.run(argv, ok=None, timeout=60, hint=HINT).stderr
         *errors, rest = map(last_error, printed.split(f"error: {_MARK}"))
         return errors + [rest] * (len(xmls) - len(errors))  # virsh ends if it cannot connect
@@ -252,7 +319,7 @@ class Libvirt:
     # -- definitions -----------------------------------------------------------------------------
 
     def define(self, xml: str, kind: str = "domain") -> None:
-        """Make libvirt keep an object; one of its name gets the new definition."""
+        """Define a persistent object, or replace the definition of the one with that name."""
         command = (f"{_PREFIX[kind]}define", _STDIN)
         self._ask(command, lambda connection: getattr(connection, _DEFINE[kind])(xml), str, xml)
 
@@ -266,7 +333,7 @@ class Libvirt:
         self._ask(command, _on(kind, name, lambda it: it.setAutostart(int(on))), str)
 
     def build_pool(self, name: str) -> None:
-        """Make what a pool stands on, such as its folder; never overwrites."""
+        """Create the storage of a pool, such as its folder; never overwrites."""
         self._act("pool", name, "build", lambda it: it.build(0))
 
     def create_volume(self, pool: str, xml: str) -> None:
@@ -275,7 +342,7 @@ class Libvirt:
         self._ask(("vol-create", pool, _STDIN), create, str, xml)
 
     def delete_volume(self, pool: str, name: str) -> None:
-        """Destroy a volume and what is on it."""
+        """Delete a volume with its data."""
         delete = _on("pool", pool, lambda it: it.storageVolLookupByName(name).delete(0))
         self._ask(("vol-delete", "--pool", pool, name), delete, str)
 
@@ -286,7 +353,7 @@ class Libvirt:
         self._ask(("create", _STDIN), lambda connection: connection.createXML(xml, 0), str, xml)
 
     def start(self, name: str, kind: str = "domain") -> None:
-        """Start what is defined."""
+        """Start a defined object."""
         self._act(kind, name, "start", lambda it: it.create())
 
     def destroy(self, name: str, kind: str = "domain") -> None:
@@ -294,7 +361,7 @@ class Libvirt:
         self._act(kind, name, "destroy", lambda it: it.destroy())
 
     def change(self, name: str, verb: str, *arguments: str, xml: str = "") -> None:
-        """Change the running domain ``name``; what is configured is not touched.
+        """Change the running domain ``name``, but not its definition.
 
         ``verb`` is that of virsh: setmem (KiB), setvcpus, attach-device, detach-device,
         update-device (by force), or metadata, whose ``xml`` is that of our namespace.
@@ -323,15 +390,15 @@ class Libvirt:
         read: Callable[[str], T],
         xml: str | None = None,
     ) -> T:
-        """Return what ``call`` makes of the binding's connection, or ``read`` of virsh's output.
+        """Return ``call(connection)`` with the binding, and ``read(output)`` with virsh.
 
         ``command`` is that of virsh, and ``xml`` its standard input.
         """
-        if isinstance(self._does, Binding):
-            return self._does.call(command, call)
-        return read(self._does.run(*command, xml=xml))
+        if not isinstance(self._backend, Virsh):
+            return self._backend.call(command, call)
+        return read(self._backend.run(*command, xml=xml))
 
 
 def _on(kind: str, name: str, call: Callable[[Any], T]) -> Callable[[Any], T]:
-    """Return what looks an object up over a connection, and passes it to ``call``."""
+    """Return a function that finds an object on a connection, and passes it to ``call``."""
     return lambda connection: call(getattr(connection, _FIND[kind])(name))

@@ -1,4 +1,4 @@
-"""Checks of the way to other nodes: the options of a migration, libvirt, and the port."""
+"""Checks of a migration's options, and of the connections to libvirt and QEMU on other nodes."""
 
 from __future__ import annotations
 
@@ -12,11 +12,9 @@ from kvmha.core.salt_commands import salt_call
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.stack.resources.rules.objects import Objects
 from kvmha.stack.vms.libvirt import migration_routes
-from kvmha.stack.vms.libvirt.client import SYSTEM
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
 _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
-# If the last option takes --help for its value, virsh runs the command. It must then find no VM.
-_NO_LIBVIRT = {"VIRSH_DEFAULT_CONNECT_URI": "test:///dev/null"}
 
 
 def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
@@ -32,8 +30,7 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
     used = {objects.parameter(it.resource, "migrate_options") for it in resources if it}
 
     def error(options: str) -> str:
-        done = runner.attempt(["virsh", "migrate", *options.split(), "--help"], env=_NO_LIBVIRT)
-        return done.output.partition("\n")[0] if done and done.returncode else ""
+        return Libvirt(runner).usage_error("migrate", *options.split())
 
     notes = []
     for options in sorted(filter(None, used)):
@@ -74,10 +71,7 @@ def _check_peer(runner: Runner, spec: ClusterSpec, node: Node) -> str:
     uri = remote_uri(spec, node.name)
     batch = "?no_tty=1" if spec.libvirt.migration.transport == "ssh" else ""
     try:
-        runner.run(
-            ["virsh", "-q", "-c", f"{uri}{batch}", "hostname"],
-            timeout=spec.deadlines.answer / 1000,
-        )
+        Libvirt(runner, f"{uri}{batch}").run("hostname", timeout=spec.deadlines.answer / 1000)
     except CommandFailed as error:
         why = error.output.splitlines()[-1] if error.output else error.message
         why = why.removeprefix("error: ").strip()

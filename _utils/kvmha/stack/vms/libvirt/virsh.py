@@ -1,4 +1,4 @@
-"""libvirt by ``virsh``: one program a question. ``client`` has the commands.
+"""The backend of ``client`` that starts ``virsh``, once for each request.
 
 Only output that is made for programs is read (``--raw``, ``--name``, XML), and the list of volumes,
 which has no such form.
@@ -6,28 +6,26 @@ which has no such form.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from kvmha.core.errors import CommandFailed
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import salt_call
 
+PROGRAM = "virsh"
 HINT = f"check that the libvirt daemon is running: {salt_call()} libvirt_domain.status"
 
 
 class Virsh:
-    """Answers by running ``virsh``; XML goes in by standard input."""
+    """Runs ``virsh``, and passes XML on its standard input."""
 
     def __init__(self, runner: Runner, uri: str) -> None:
         self._runner = runner
         self._uri = uri
 
-    @property
-    def uri(self) -> str:
-        """The daemon that is asked."""
-        return self._uri
-
     def run(self, *arguments: str, xml: str | None = None, timeout: float = 60.0) -> str:
-        """Return what virsh prints."""
-        argv = ["virsh", "--quiet", "--connect", self._uri, *arguments]
+        """Return the output of a command."""
+        argv = command_line(self._uri, arguments)
         try:
             return self._runner.run(argv, stdin=xml, timeout=timeout, hint=HINT).stdout
         except CommandFailed as error:
@@ -36,12 +34,17 @@ class Virsh:
             raise failed(self._uri, arguments, last_error(error.output)) from None
 
 
+def command_line(uri: str, arguments: Sequence[str]) -> list[str]:
+    """Return the command line that runs virsh with ``arguments`` on the daemon at ``uri``."""
+    return [PROGRAM, "--quiet", "--connect", uri, *arguments]
+
+
 def last_error(printed: str) -> str:
-    """Return libvirt's own line of an error; those before it say what virsh was doing."""
+    """Return libvirt's own line of an error; those before it only name virsh's action."""
     lines = (line.removeprefix("error: ").strip() for line in reversed(printed.splitlines()))
     return next(filter(None, lines), "")
 
 
-def failed(uri: str, arguments: tuple[str, ...], message: str) -> CommandFailed:
-    """Return the error that both ways raise: the command that shows it, and libvirt's words."""
-    return CommandFailed(["virsh", "--quiet", "--connect", uri, *arguments], 1, message, hint=HINT)
+def failed(uri: str, arguments: Sequence[str], message: str) -> CommandFailed:
+    """Return the error of both backends: libvirt's ``message``, and a command to reproduce it."""
+    return CommandFailed(command_line(uri, arguments), 1, message, hint=HINT)

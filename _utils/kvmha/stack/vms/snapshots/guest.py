@@ -18,7 +18,7 @@ from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.freezes import Freeze, Freezer
 from kvmha.stack.vms.leases import virtlockd
 from kvmha.stack.vms.libvirt.blocks import Blocks, OnBytes
-from kvmha.stack.vms.libvirt.virsh import Virsh
+from kvmha.stack.vms.libvirt.client import Libvirt
 
 _PIVOT_SECONDS = 600
 
@@ -33,7 +33,7 @@ def written_by(chain: Sequence[str], index: int) -> list[str]:
     return [chain[index + 1], *([chain[index - 1]] if index > 1 else [])]
 
 
-class Guest(Virsh):
+class Guest(Libvirt):
     """The domain ``name`` on this host. A ``target`` is the name of a disk, such as ``vda``."""
 
     def __init__(self, runner: Runner, uri: str, name: str) -> None:

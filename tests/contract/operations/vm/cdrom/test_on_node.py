@@ -25,7 +25,6 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import system_definition, system_live, system_offers, system_vlans
 from kvmha.stack.vms.install import install as install_install
 from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
-from kvmha.stack.vms.libvirt.virsh import Virsh
 from kvmha.stack.vms.tasks import tasks
 from kvmha.stack.vms.vm_disks import awaits_installer
 from tests.contract.stack.vms.test_running_disks import MINION
@@ -44,7 +43,7 @@ class Host:
     def __init__(self, daemon: Path, uri: str, pillar: dict, store: Path) -> None:
         self.daemon, self.uri, self.pillar, self.vm = daemon, uri, pillar, pillar["vms"][0]
         self.isos, self.folder = store / "iso", store / "web1"
-        self.libvirt, self.virsh = Libvirt(Runner(), uri, VIRSH), Virsh(Runner(), uri).run
+        self.libvirt, self.virsh = Libvirt(Runner(), uri, VIRSH), Libvirt(Runner(), uri).run
 
     @property
     def here(self) -> NodeContext:

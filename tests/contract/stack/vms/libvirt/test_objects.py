@@ -312,7 +312,7 @@ def test_where_libvirt_is_away_it_is_woken_and_looked_at_again(libvirt, pillar, 
 
     def wake():
         woken.append(True)
-        away._does = libvirt._does
+        away._backend = libvirt._backend
 
     done = libvirt_objects.apply(away, desired, shown.digest, wake)
     assert (woken, [change.action.value for change in done.changes]) == (
@@ -326,7 +326,7 @@ def test_what_is_to_be_forgotten_is_looked_for_when_libvirt_wakes(libvirt, tmp_p
     shown = libvirt_objects.plan_absent(away, "pool", "old")
     assert [change.address for change in shown.changes] == ["pool:old:look"]
     done = libvirt_objects.apply_absent(
-        away, "pool", "old", shown.digest, lambda: setattr(away, "_does", libvirt._does)
+        away, "pool", "old", shown.digest, lambda: setattr(away, "_backend", libvirt._backend)
     )
     assert done.changes == ()
 
