@@ -72,7 +72,8 @@ def test_all_hosts_power_off_in_order_during_a_migration(site, tmp_path, monkeyp
         host, root = StandinHost(three.on(name)), tmp_path / name
         host.effects[STOP] = partial(stop_pacemaker, name)
         host.effects["systemctl poweroff"] = partial(events.append, "off")
-        host.effects["virsh --connect qemu:///system shutdown --domain db1"] = site.db1.crash
+        shutdown = "virsh --quiet --connect qemu:///system shutdown --domain db1"
+        host.effects[shutdown] = site.db1.crash
         if name != "ha-host1":
             command.begin(host, root, name, PATIENCE)
         while not host.count("systemd-run"):

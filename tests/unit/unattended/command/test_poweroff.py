@@ -21,7 +21,8 @@ from kvmha.unattended.poweroff_request import Request
 from tests.support.small_tmpfs import fill, tmpfs
 from tests.support.standin_power import StandinHost
 
-ASK, ORDERLY, FORCE = "virsh --connect qemu:///system shutdown", "systemctl poweroff", "poweroff"
+ASK = "virsh --quiet --connect qemu:///system shutdown"
+ORDERLY, FORCE = "systemctl poweroff", "poweroff"
 STOP, TERM, KILL = "systemctl stop pacemaker", "kill -s TERM", "kill -s KILL"
 
 

@@ -22,7 +22,7 @@ from kvmha.stack.vms.domain import hardware
 from kvmha.stack.vms.domain.hardware import Offer, Offers, Swtpm
 from kvmha.stack.vms.firmware.firmware import swtpm_id
 from kvmha.stack.vms.libvirt import selinux
-from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 from kvmha.stack.vms.libvirt.migration_blockers import shared_tpm, version_in
 
 _TIMEOUT = 120.0  # seconds; libvirt starts QEMU to answer the first time
@@ -33,7 +33,7 @@ def ask(runner: Runner, spec: ClusterSpec) -> Offer:
 
     A hypervisor that the host lacks is left out, and so are SELinux labels that VMs do not get.
     """
-    virsh = partial(Libvirt(runner).run, timeout=_TIMEOUT)
+    virsh = partial(Libvirt(runner, SYSTEM).run, timeout=_TIMEOUT)
     capabilities, by_hypervisor = virsh("capabilities"), {}
     for kind in ("kvm", "qemu"):
         with suppress(KvmhaError):
