@@ -1,4 +1,4 @@
-"""What a call has cost, in seconds and in programs that were started."""
+"""The cost of a call, in seconds and in programs that were started."""
 
 from __future__ import annotations
 
@@ -34,6 +34,6 @@ class Cost:
 
 
 def meter() -> Callable[[], Cost]:
-    """Return a function that tells what was spent since this call."""
+    """Return a function that measures the cost since this call."""
     began, before = time.monotonic(), _started
     return lambda: Cost(round(time.monotonic() - began, 3), _started - before)

@@ -1,4 +1,4 @@
-"""What can go wrong, said so that a person knows the place, the reason and the next step."""
+"""kvmha's errors, each with its place, its reason and the next step."""
 
 from __future__ import annotations
 
@@ -38,8 +38,8 @@ def shown_urls(text: str) -> str:
 class Problem:
     """Something wrong, or worth knowing, in an input or a cluster; the text is for people alone.
 
-    ``place`` is where it stands (``nodes[2].id``) or the node that has it, ``message`` what was
-    wanted and found, ``hint`` the next step. Programs decide by ``place`` and by ``code``, a stable
+    ``place`` is a key (``nodes[2].id``) or the affected node, ``message`` has the expected and the
+    actual value, ``hint`` the next step. Programs decide by ``place`` and by ``code``, a stable
     name (``NODE_ID_DUPLICATE``). ``resource`` is that of a VM or address, if nothing else suffers.
     """
 
@@ -137,7 +137,7 @@ class StalePlan(KvmhaError):
 
 
 class TimedOut(KvmhaError):
-    """A wait reached its deadline; the message says what was still missing."""
+    """A wait reached its deadline; the message names the unmet condition."""
 
 
 def refuse_options(given: Mapping[str, Any]) -> None:

@@ -132,9 +132,9 @@ def replacing(path: str | Path, *, mode: int | None = None, owner: str = "") -> 
 
     Without ``mode`` the replaced file's mode and owner are kept; a new file gets 0644. With
     ``mode`` the file belongs to the user ``owner``, by default to the one we run as: a file
-    that somebody else put there gives him no right to what we write. Missing folders are made.
+    that somebody else put there gives them no access to our content. Missing folders are made.
     A symbolic link at ``path`` is replaced, not followed. SELinux's label of a trusted user's file
-    is kept: services may read only what has theirs, and a new file gets that of its folder.
+    is kept: services may read only files with theirs, and a new file gets that of its folder.
     """
     with _changing(path, make=0o755) as (folder, name):
         replaced = _regular(name, folder)
@@ -169,7 +169,7 @@ def opened(path: str | Path, how: str, *, mode: int = 0o600) -> BinaryIO:
 
     ``how`` is ``append`` (made when missing), ``create`` (fails when there is one) or ``update``
     (fails when there is none). ``mode`` is that of a new file. Raises UnsafePath for a
-    symbolic link, a file of another user, one with a second name, and what is no regular file.
+    symbolic link, a file of another user, one with a second name, and any irregular file.
     """
     with _changing(path) as (folder, name):
         handle = os.open(name, _FLAGS[how] | _FILE, mode, dir_fd=folder)
@@ -183,7 +183,7 @@ def opened(path: str | Path, how: str, *, mode: int = 0o600) -> BinaryIO:
 
 
 def resize(path: str | Path, size: int) -> None:
-    """Cut or extend a file of ours to ``size`` bytes; what is new reads as zeros."""
+    """Cut or extend a file of ours to ``size`` bytes; the added bytes are zeros."""
     with opened(path, "update") as stream:
         stream.truncate(size)
 
@@ -197,7 +197,7 @@ def set_value(path: str | Path, value: str) -> None:
 
 
 def make_folder(path: str | Path, *, mode: int = 0o755, owner: str = "") -> None:
-    """Make a folder and what is missing above it, all with ``mode``; an existing one stays."""
+    """Create a folder and its missing parents, all with ``mode``; an existing one stays."""
     _refuse_if_read_only(path)
     handle = _walk(path, make=mode, owner=owner)
     os.close(handle)
@@ -282,7 +282,7 @@ def remove_folder(path: str | Path) -> None:
 
 
 def sync(path: str | Path) -> None:
-    """Bring a file, or a folder's names, to the disk: a power loss undoes what is not there."""
+    """Flush a file, or a folder's entries, to the disk, so that it survives a power loss."""
     handle = os.open(path, os.O_RDONLY)
     try:
         os.fsync(handle)

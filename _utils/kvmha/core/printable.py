@@ -1,9 +1,9 @@
 """Text from nodes, made harmless where it enters the master.
 
-A node is not trusted by the master or by whoever reads its words: a control character moves the
+A node is not trusted by the master or by whoever reads its text: a control character moves the
 cursor or sets the title of a terminal, a bidirectional override makes a line read as another one,
 and some characters make a file that XML or YAML readers refuse. Such characters become visible
-escapes (``\\x1b``). What a format needs beyond that (HTML, XML, Prometheus) its writer does.
+escapes (``\\x1b``). The writers of HTML, XML and Prometheus add their own escaping.
 """
 
 from __future__ import annotations

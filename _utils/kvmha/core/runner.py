@@ -1,4 +1,4 @@
-"""Running programs: argument lists, expected exit codes, the tool's own words in errors."""
+"""Running programs: argument lists, expected exit codes, and errors with the program's output."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class Runner:
         its standard input: the place for secrets, which never go into ``argv``. ``timeout``
         is in seconds. The locale is C. The program gets our open files ``descriptors``, by the same
         numbers. Raises CommandFailed for any other exit code, for a time-out and for a missing
-        program (exit code 127, ``hint`` saying what to do). The fork calls ``prepare`` before it
+        program (exit code 127, with ``hint``). The fork calls ``prepare`` before it
         becomes the program; that must take no lock, which another thread may have held.
         """
         self.started += 1
@@ -135,13 +135,13 @@ class Runner:
         prepare: Callable[[], None] | None = None,
         hint: str = "",
     ) -> None:
-        """Run ``argv`` and hand what it prints to ``on_output`` while it prints it.
+        """Run ``argv`` and pass its output to ``on_output`` as it arrives.
 
         ``on_output`` gets an empty text for each silent second, and may raise to end the program.
         ``timeout`` limits the time in which it prints nothing, and it and its children do no I/O.
 
-        It ends with this process, however that ends: nothing goes on to write what the next
-        run begins again. ``memory`` is the most that it may map, in bytes; 0 is no limit. It gets
+        It ends with this process, however that ends: it must not still write while the next
+        run starts over. ``memory`` is the most that it may map, in bytes; 0 is no limit. It gets
         our open files ``descriptors``, by the same numbers. For the rest, see ``run``.
         """
         self.started += 1

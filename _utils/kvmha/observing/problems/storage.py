@@ -35,7 +35,7 @@ from kvmha.stack.storage.format_health import _FULL, FILLING, check_command
 def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the disks that a node lacks, and those that are not the same one everywhere.
 
-    Of a disk of SBD's that is gone, fencing tells as soon as sbd runs.
+    A missing SBD disk is reported as a fencing problem once sbd runs.
     """
     wanted = set(paths(spec))  # a node whose pillar is another one may have looked at others
     facts = {

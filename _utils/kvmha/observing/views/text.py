@@ -24,7 +24,7 @@ _OUT = "out of service"
 
 
 def text(status: Status) -> str:
-    """Return the whole status as lines of at most 96 characters, but for words of others."""
+    """Return the whole status as lines of at most 96 characters, except for quoted text."""
     parts = [
         [_title(status)],
         _bulleted("Problems", status.problems, "!"),
@@ -108,7 +108,7 @@ def _state(status: Status, node: ObservedNode) -> str:
 
 
 def _partitions(status: Status) -> list[str]:
-    """Return the partitions side by side: who is in each, and what runs there."""
+    """Return the partitions side by side: the nodes and the VMs of each."""
     columns = [_column(status, part) for part in status.partitions]
     heads = ("partitions", "members", "votes", "DC", "VMs", "addresses")
     rows = [(head, *(column[place] for column in columns)) for place, head in enumerate(heads)]

@@ -88,7 +88,7 @@ def version(runner: Runner) -> int:
 def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> ClusterSpec:
     """Return ``spec`` as this host's corosync takes it: the installed one, or its platform's.
 
-    Raises InvalidInput for what that version cannot do.
+    Raises InvalidInput for settings that this version lacks.
     """
     installed = version(runner) or platforms.for_grains(grains).corosync
     return validate_version.fitted(spec, installed)
@@ -97,7 +97,7 @@ def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> Clus
 def plan_conf(
     runner: Runner, spec: ClusterSpec | ClusterPart, path: Path = CONF, *, live: bool = True
 ) -> Plan:
-    """Return what would change in ``corosync.conf``; starts a program only if something does.
+    """Return the changes to ``corosync.conf``; starts a program only if there are any.
 
     A file that is not ``live`` is not the one that corosync runs with: nothing is disturbed.
     """
@@ -114,8 +114,8 @@ def apply_conf(
 ) -> Plan:
     """Write ``corosync.conf`` and, if corosync runs and can take it over, reload it.
 
-    A change that needs the cluster stopped is written only: corosync goes on with what it
-    has read. Raises CommandFailed when corosync refuses the new file or the reload, with the
+    A change that needs the cluster stopped is only written: corosync keeps its running
+    settings. Raises CommandFailed when corosync refuses the new file or the reload, with the
     old file in place, and StalePlan when the plan is not the one that was expected.
     A file that is not ``live`` is written, and no program is asked.
     """
@@ -268,7 +268,7 @@ def _observe_conf(
 
 
 def unmanaged(spec: ClusterSpec, path: Path = CONF) -> tuple[str, ...]:
-    """Return the addresses of what corosync.conf has beside the pillar, where that is told."""
+    """Return the addresses of settings that the pillar lacks, if it asks to report them."""
     text = _conf(path)
     if text is None or spec.unmanaged != "report":
         return ()
@@ -311,7 +311,7 @@ def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.r
 
 
 def accepts(runner: Runner, text: str) -> None:
-    """Raise CommandFailed, with corosync's words, when it would not start with ``text``.
+    """Raise CommandFailed, with corosync's message, when it would not start with ``text``.
 
     The key is checked apart, since it may come later: a made-up one stands in for it. So does a
     folder for those of state and logs, which some packages leave to systemd to make at the start.
@@ -361,7 +361,7 @@ def quorum(runner: Runner, path: Path = CONF) -> format_tools.Quorum | None:
 
 
 def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
-    """Return what corosync here says of quorum, members and links; two programs at most.
+    """Return this node's view of quorum, members and links; two programs at most.
 
     Keys: running, quorate, votes, expected_votes, members (names, ids where there are none),
     links ({number: {node id: state}}) and conf_sha256 (equal on all nodes of a cluster).

@@ -65,9 +65,9 @@ class Section:
         return values[-1] if values else None
 
     def set(self, key: str, value: str | None) -> None:
-        """Make ``key`` say ``value`` in its present place; None removes it.
+        """Set ``key`` to ``value`` without moving it; None removes it.
 
-        A value that means the same already is left as it is written.
+        An equivalent value keeps its spelling.
         """
         put(self, key, value, ())
 
@@ -140,7 +140,7 @@ def _refused(line: str, depth: int) -> str:
 
 
 def render(document: Section) -> str:
-    """Return the text of ``document``, which ``parse`` reads back to the same."""
+    """Return the text of ``document``, which ``parse`` reads back unchanged."""
     return "\n".join(_lines(document, 0)) + "\n"
 
 
@@ -191,7 +191,7 @@ def _walk(
 
 
 def identity(path: str, section: Section) -> str:
-    """Return what tells this section at ``path`` from others of its name, or nothing.
+    """Return the value that distinguishes a section at ``path`` from its namesakes, if any.
 
     An interface without a number is that of link 0.
     """
@@ -215,7 +215,7 @@ def entries(
 
 
 def put(scope: Section, path: str, value: str | None, repeated: Collection[str]) -> Entry | None:
-    """Make the value at ``path`` say ``value`` where it stands; None removes it.
+    """Set the key at ``path`` to ``value`` without moving it; None removes it.
 
     Of several the last counts, as in corosync; the others go.
     """
@@ -269,7 +269,7 @@ def same_node(candidates: list[Section], desired: Section) -> Section | None:
 
 
 def is_placeholder(document: Section) -> bool:
-    """Tell whether this is what a package ships: a cluster of one node at the loopback."""
+    """Return True for a package's default file: one node with the loopback address."""
     addresses = [node.get("ring0_addr") or "" for node in nodes(document)]
     return bool(addresses) and all(
         address.startswith("127.") or address in ("::1", "localhost") for address in addresses

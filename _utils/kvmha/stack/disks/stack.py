@@ -1,4 +1,4 @@
-"""What stands on a block device of this node: partitions, maps, arrays, and who uses them."""
+"""The partitions, maps and arrays on top of this node's block devices, and their use."""
 
 from __future__ import annotations
 
@@ -13,27 +13,27 @@ _SYSFS = Path("/sys/dev/block")
 
 
 def user(number: str) -> str:
-    """Return who uses the device ``number`` (``8:16``) or what stands on it, or nothing.
+    """Return the use of the device ``number`` (``8:16``) or of one on top of it, if any.
 
-    ``mounted at /x``, ``used as swap``, or, when nobody uses what holds it, ``held by dm-3``.
+    ``mounted at /x``, ``used as swap``, or, if its holder is unused, ``held by dm-3``.
     """
     names = ", ".join(holders(number))
     return use(number) or (f"held by {names}" if names else "")
 
 
 def use(number: str) -> str:
-    """Return where the device ``number``, or what stands on it, is mounted or swap, or nothing."""
+    """Return the mount or swap use of the device ``number`` or of one on top of it, if any."""
     uses = dict(_uses())
     return next((uses[device] for device in (number, *above(number)) if device in uses), "")
 
 
 def holders(number: str) -> list[str]:
-    """Return the names of the maps and arrays that stand on the device ``number``."""
+    """Return the names of the maps and arrays on top of the device ``number``."""
     return [folder.name for folder in _holders(number)]
 
 
 def above(number: str) -> Iterator[str]:
-    """Yield the number of each device that stands on the device ``number``, at any height."""
+    """Yield the number of each device on top of the device ``number``, at any height."""
     for folder in (*partitions(number), *_holders(number)):
         device = (files.read(folder / "dev") or "").strip()
         if device:

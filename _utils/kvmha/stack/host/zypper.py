@@ -1,6 +1,6 @@
-"""Installing and updating packages on SUSE: what stops zypper, with the way out.
+"""Installing and updating packages on SUSE: zypper's errors, each with a next step.
 
-Salt's own module waits for a locked package manager for ever, and repeats zypper's words.
+Salt's own module waits for a locked package manager for ever, and repeats zypper's output.
 """
 
 from __future__ import annotations
@@ -117,7 +117,7 @@ def _managed_by(output: str) -> str:
 
 
 def _explained(runner: Runner, missing: Sequence[str], refreshed: str, tried: str) -> KvmhaError:
-    """Return what zypper's answers mean, and the next step."""
+    """Return the cause of zypper's failure, and the next step."""
     if held := _HELD.findall(tried):
         names = " ".join(shlex.quote(name) for name in _locks(held))
         return KvmhaError(f"locked packages: {', '.join(held)}", hint=f"zypper removelock {names}")

@@ -44,7 +44,7 @@ class Finding:
 
 
 def unrendered(text: str) -> Finding | None:
-    """Return why ``text`` is no plain YAML, or None: what a template says is known to Salt alone.
+    """Return why ``text`` is no plain YAML, or None: only Salt can render a template.
 
     A first line ``#!yaml`` means that Salt does not render Jinja; without one it does.
     """
@@ -129,7 +129,7 @@ def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
 
 
 def beside(keys: Iterable[str], names: Collection[str]) -> Iterator[Problem]:
-    """Yield a warning for each of ``keys``, which stand beside ``kvmha``, that is in ``names``."""
+    """Yield a warning for each of ``keys``, the siblings of ``kvmha``, that is in ``names``."""
     for key in keys:
         if key in names:
             message = f"is at the same level as {KEY}, so kvmha ignores it"
@@ -151,7 +151,7 @@ def unmatched(root: Any, place: str) -> str:
 
 
 def repeated_keys(root: Any) -> Iterator[Finding]:
-    """Yield keys that stand twice in one mapping: YAML keeps the last, Salt refuses the file."""
+    """Yield keys that occur twice in one mapping: YAML keeps the last, Salt refuses the file."""
     for node, place in nodes(root):
         yield from _repeated(node, place)
 

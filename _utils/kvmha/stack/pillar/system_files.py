@@ -89,7 +89,7 @@ def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) ->
 
 
 def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
-    """Return ``line``; where Salt says in it that it cannot read a file of the pillar, which one.
+    """Return ``line``, with the file's path if it is Salt's error about an unreadable SLS.
 
     ``roots`` are ``pillar_roots`` of the master.
     """
@@ -226,7 +226,7 @@ def _check_document(
 
 
 def _unavailable(spec: ClusterSpec, grains: Grains) -> list[Problem]:
-    """Return what the platforms of the nodes lack, each once, as far as these are known."""
+    """Return the features that the nodes' known platforms lack, each once."""
     problems: list[Problem] = []
     for node_grains in grains([node.minion_id for node in spec.nodes]).values():
         try:

@@ -221,7 +221,7 @@ def identify(spec: ClusterSpec, root: Element, saved: Element, *, is_clone: bool
 def with_identity(text: str, vm: Vm, source: Element) -> str:
     """Return the domain XML ``text`` with the UUID and MACs of ``source``, unless it has that UUID.
 
-    It is then that of a VM which was created anew. MACs that the pillar names stay.
+    It is then that of a newly created VM. MACs that the pillar names stay.
     """
     root = domain.parse(text)
     if uuid_of(root) in ("", uuid_of(source)):

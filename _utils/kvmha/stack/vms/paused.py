@@ -1,4 +1,4 @@
-"""The VMs that stand still on this host, and why."""
+"""The VMs that are paused on this host, and why."""
 
 from __future__ import annotations
 

@@ -64,7 +64,7 @@ def begin(runner: Runner, root: Path, node: str, seconds: int) -> list[str]:
 
 @dataclass
 class Shutdown:
-    """This host's part. Each step follows from what it sees, so a killed run can begin again."""
+    """This host's part. Each step depends only on the state, so a killed run can begin again."""
 
     runner: Runner
     root: Path
@@ -111,7 +111,7 @@ class Shutdown:
         return results.get("step")
 
     def _hurry_guests(self) -> None:
-        """Do what the timetable demands, whatever Pacemaker does."""
+        """Shut down or kill the guests by the timetable, independently of Pacemaker."""
         latest = poweroff_request.accepted(self.root) or self.request
         if latest != self.request and latest.left() < self.request.left():
             self.request, self._sent = latest, {}

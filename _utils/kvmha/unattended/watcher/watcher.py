@@ -128,7 +128,7 @@ class Watcher:
         self._texts: dict[str, str] = {}
 
     def watch(self) -> None:
-        """Look at the cluster once; record and post the news that this node sends."""
+        """Check the cluster once; record the new events, and post those that this node sends."""
         if not (settings := outbox.read_settings(self._root)):
             return
         began = self._clock()
@@ -247,7 +247,7 @@ def _feed_watchdog(address: str) -> None:
 
 
 def main(root: Path) -> NoReturn:
-    """Deliver and mend in threads, so that neither a slow server nor a daemon delays a look."""
+    """Send messages and repair daemons in threads, so that neither delays a check."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     courier = Courier(root)
     delivery = (lambda: courier.deliver(time.monotonic()), _DELIVER)

@@ -1,4 +1,4 @@
-"""A snapshot in the words of a page."""
+"""The sentences that describe a snapshot on the status page."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _OFF = "shut off"  # libvirt's word
 
 
 def standing(snapshot: Snapshot) -> str:
-    """Return in one sentence how a cluster stands."""
+    """Describe the state of a cluster in one sentence."""
     silent = [node.name for node in snapshot.nodes if not node.answered]
     quorate = [partition for partition in snapshot.partitions if partition.quorate]
     answered = f"{len(snapshot.nodes) - len(silent)} of {counted(len(snapshot.nodes), 'node')}"

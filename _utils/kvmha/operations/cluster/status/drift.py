@@ -32,7 +32,7 @@ class _Deployed:
 
 
 def note_deployment(master: Master) -> None:
-    """Record that the cluster is as the pillar says now."""
+    """Record that the current pillar has been deployed."""
     pillar, cluster = master.cluster(None)
     master.keep(cluster, _DEPLOYED, _Deployed(pillar, utc(master.world.now(), _ISO)))
 
@@ -88,7 +88,7 @@ def _entry(answer: Mapping[str, tuple[float, str]] | Unknown, address: str) -> t
 
 
 def text(result: Mapping[str, Any]) -> str:
-    """Return what ``check`` has found, for a person."""
+    """Format the result of ``check`` for the terminal."""
     count = len(result["drift"])
     lines = [f"{counted(count, 'difference')} from the pillar (found -> desired):"]
     for item in result["drift"]:

@@ -1,4 +1,4 @@
-"""What a report says of a record, before it is drawn or written."""
+"""The facts that a report takes from a drill's record, in any output format."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def addresses(record: Record) -> tuple[str, ...]:
 
 
 def is_address(name: str) -> bool:
-    """Tell an IP address from the name of a VM."""
+    """Return True for an IP address, and False for the name of a VM."""
     try:
         ipaddress.ip_address(name)
     except ValueError:
@@ -96,9 +96,9 @@ def before(record: Record, number: int) -> StepRecord | None:
 
 
 def came(outcome: Outcome, step: StepRecord, last: StepRecord | None) -> bool:
-    """Tell whether the cluster stands as ``outcome``, as far as nodes answer.
+    """Return True if the cluster matches ``outcome``, as far as its nodes respond.
 
-    Nodes are fenced as it says when those, and no others, are silent or were booted since ``last``,
+    The fenced nodes match when those, and no others, are silent or were booted since ``last``,
     the step before.
     """
     ended = {node.name for node in step.snapshot.nodes if not node.answered} | restarted(step, last)
@@ -167,7 +167,7 @@ def is_over(absence: Absence) -> bool:
 
 
 def gaps(record: Record, name: str) -> list[timeline.Gap]:
-    """Return when ``name`` was nowhere, from the first look that showed it."""
+    """Return the periods in which ``name`` ran on no host, after the first sample with it."""
     first = next((sample.time for sample in record.watched if name in sample.where), None)
     places = [timeline.Sample(sample.time, sample.where) for sample in record.watched]
     return [] if first is None else timeline.missing(places, [name], since=first)

@@ -162,7 +162,7 @@ def _path(runner: Runner, path: str) -> PathFacts:
 
 
 def _volume(runner: Runner, path: str) -> PathFacts:
-    """Return what LVM knows of a volume that is not active here, being active elsewhere."""
+    """Return LVM's facts about a volume that is active on another host, and not here."""
     if desired.stable_name(path, ()) != path or path.startswith("/dev/disk/"):
         return PathFacts()
     try:

@@ -1,4 +1,4 @@
-"""What an import does, and the pillar entry of its VM."""
+"""The plan of an import, and the pillar entry of its VM."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ Networks = str | Mapping[str, Any]
 
 @immutable
 class Request:
-    """What to import, and where to. ``uses_v2v``: virt-v2v installs drivers in the guest."""
+    """An import's source and target. ``uses_v2v``: virt-v2v installs drivers in the guest."""
 
     path: str
     name: str = ""
@@ -44,7 +44,7 @@ class Drivers:
 
 @immutable
 class Survey:
-    """What a node says of an import. ``stamp`` identifies the files that it has read.
+    """A node's findings about a source. ``stamp`` identifies the files that it has read.
 
     ``unverified`` are files whose checksums the run verifies, ``copied`` the disks that an earlier
     run has finished, and ``imported`` is set once the VM's folder exists. ``twin`` has the
@@ -64,7 +64,7 @@ class Survey:
 
 @immutable
 class Abilities:
-    """What a node has for an import; ``filesystems`` are those that it has mounted."""
+    """A node's tools for an import; ``filesystems`` are those that it has mounted."""
 
     has_v2v: bool
     bridges: tuple[str, ...]
@@ -145,7 +145,7 @@ def hardware(survey: Survey) -> Iterator[str]:
 
 
 def obstacles(machine: Machine, *, has_drivers: bool) -> Iterator[str]:
-    """Yield what speaks against ``machine``; ``has_drivers``: it has or gets those for virtio."""
+    """Yield reasons not to import ``machine``. With ``has_drivers``, it supports virtio."""
     if not machine.memory:
         yield "the descriptor has no memory size (hint: export the VM again)"
     if not machine.disks:
@@ -256,7 +256,7 @@ def _domain(machine: Machine, *, is_uefi: bool) -> dict[str, Any]:
 
 
 def plan(survey: Survey, *, uses_v2v: bool) -> Plan:
-    """Return what the run does."""
+    """Return the plan of the import."""
     address, machine = f"import:{survey.name}", survey.machine
     changes = [
         Change(Action.RUN, f"{address}:checksum[{name}]", None, "verify")

@@ -1,4 +1,4 @@
-"""What only a VM's host can tell cheaply: the guest's addresses, and the space that it takes."""
+"""Details that a VM's host reads cheaply: the guest's addresses, and its disk usage."""
 
 from __future__ import annotations
 

@@ -61,7 +61,7 @@ class Preview:
 
 @looks
 def preview(here: NodeContext, request: Request) -> Preview:
-    """Return what ``restore`` would do. It reads the manifests, and not yet the disks."""
+    """Return the plan of ``restore``. It reads the manifests, and not yet the disks."""
     work = survey(here, request)
     notes = refuse_busy(str(work.folder))
     stopping = stop.plan(here, work)
@@ -72,7 +72,7 @@ def preview(here: NodeContext, request: Request) -> Preview:
 
 @lasts
 def restore(here: NodeContext, request: Request, expect: str) -> Plan:
-    """Do what ``preview`` has returned with the digest ``expect``; return what is left to say."""
+    """Apply the plan of ``preview`` whose digest is ``expect``; return notes for the user."""
     try:
         return _restore(here, request, expect)
     except Damaged:
@@ -178,7 +178,7 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
 
 
 def _warnings(work: Restore) -> Iterator[str]:
-    """Yield what to know before the restore."""
+    """Yield the warnings to show before the restore."""
     name, last = work.vm.name, work.before
     if last.backup == work.backup.name:
         yield f"this restore has succeeded already: {last.text(name)}"
@@ -197,7 +197,7 @@ def _warnings(work: Restore) -> Iterator[str]:
 
 
 def _notes(work: Restore) -> Iterator[str]:
-    """Yield what to know about the restored VM."""
+    """Yield the notes about the restored VM."""
     yield from work.backup.notes
     if work.left_out:
         yield f"not taken from the backup: {', '.join(work.left_out)}"
@@ -206,7 +206,7 @@ def _notes(work: Restore) -> Iterator[str]:
 
 
 def _prepare(here: NodeContext, task: Task, work: Restore) -> None:
-    """Read all of the backup while the VM runs: copy what has room, and verify the rest."""
+    """Read all of the backup while the VM runs: copy the disks that fit, and verify the rest."""
     files.make_folder(work.folder)
     for disk in work.disks:
         if disk in work.late_disks:

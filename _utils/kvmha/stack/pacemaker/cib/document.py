@@ -1,4 +1,4 @@
-"""The CIB: what can be wanted in it, and what can be read from its text."""
+"""The desired CIB, and functions that read a CIB's text."""
 
 from __future__ import annotations
 
@@ -67,17 +67,17 @@ class ByMemory:
 
 @immutable
 class DesiredCib:
-    """What is to be in the CIB.
+    """The desired content of the CIB.
 
     ``tree`` is a ``configuration`` element in which ids that can be derived are left out; a
     constraint whose id begins with one of ``families`` and that is not in it is taken out.
-    ``unmanaged`` is what happens to what stands beside it: ``keep``, ``report`` or ``remove``.
+    ``unmanaged`` is the policy for all other objects: ``keep``, ``report`` or ``remove``.
     ``types`` compares the values of agents' parameters. ``gone`` are ids of resources to take out,
     with the constraints of these alone; those in ``aside`` are left to another step. Only with
     ``shorten_wait`` may the cluster wait less for watchdogs than it does (see ``watchdog_wait``).
     ``secrets`` are values that are shown nowhere, whatever has them. ``owners`` names the VM of
     each resource that is there for one VM alone. ``initial`` are parameters, each with its resource
-    before it, that only a new resource gets: one that is there keeps what it has.
+    before it, that only a new resource gets: an existing one keeps its own.
     So it does with those in ``bridged``, while the CIB has the property SBD_BRIDGE.
     ``defaults`` are properties, each with the values that kvmha gives it: any other value stays.
     ``leavers`` says of each VM whether it gets a default threshold: see ``thresholds``.

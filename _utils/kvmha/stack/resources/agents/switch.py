@@ -39,7 +39,7 @@ _NOT_RUNNING, _NOT_INSTALLED = "7", "5"
 
 @immutable
 class Edited:
-    """A CIB with what is desired in it; ``simulated`` is the one that shows what that costs.
+    """A CIB with the desired changes; ``simulated`` is the version that predicts disruptions.
 
     The resources in ``switched`` must get their part of it by a switch, not by a plain patch.
     """
@@ -82,7 +82,7 @@ def edit(text: str, desired: DesiredCib) -> Edited:
 
 
 def _is_live(old: Any, new: Any) -> bool:
-    """Return True if the definitions differ, but only in what a running VM does not depend on."""
+    """Return True if the definitions differ, but in nothing that a running VM depends on."""
 
     def params(primitive: Any) -> set[tuple[str, str]]:
         pairs = primitive.iterfind("instance_attributes/nvpair")
@@ -101,7 +101,7 @@ def _define(primitive: Any, model: Any) -> None:
 
 
 def leftovers(root: Any) -> list[Any]:
-    """Return what a switch has put into the CIB, and has not taken out yet."""
+    """Return the temporary objects that a switch has left in the CIB."""
     path = "configuration/resources//*[self::primitive or self::meta_attributes]"
     found = root.xpath(f"{path}[starts-with(@id, $prefix)]", prefix=PREFIX)
     return [element for element in found if element.getparent() not in found]
@@ -128,7 +128,7 @@ def add_check(root: Any, kind: str, now: float) -> None:
 
 
 def remove_checks(root: Any) -> None:
-    """Remove what ``add_check`` has added."""
+    """Remove the objects that ``add_check`` has added."""
     for element in leftovers(root):
         if element.tag == "primitive":
             element.getparent().remove(element)
@@ -164,7 +164,7 @@ def _stock_types(primitives: Iterable[Any]) -> list[str]:
 def begin(root: Any, edited: Edited, until: float) -> None:
     """Give the switched resources their new definitions, and hold all resources ``until`` then.
 
-    All are held: while a VM is probed, Pacemaker would move or stop what depends on it. Maintenance
+    All are held: while a VM is probed, Pacemaker would move or stop its dependents. Maintenance
     mode cancels the monitor of a switched one. Pacemaker would otherwise replace it, may lose the
     result of the new one, and then restarts the VM for that timeout.
     """

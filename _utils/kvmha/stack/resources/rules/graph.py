@@ -1,4 +1,4 @@
-"""Directed graphs: what is in a circle, and in which order the rest comes. Linear in size."""
+"""Directed graphs: strongly connected components and shortest cycles, in linear time."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Graph = Mapping[Node, Collection[Node]]
 
 
 def components(graph: Graph[Node]) -> list[list[Node]]:
-    """Return the sets of nodes that reach each other, each after all that it leads to.
+    """Return the strongly connected components, each after all those that it leads to.
 
     Tarjan's algorithm, without recursion: chains of thousands of resources are fine.
     """
@@ -41,9 +41,9 @@ def components(graph: Graph[Node]) -> list[list[Node]]:
 
 
 def shortest_circle(graph: Graph[Node], within: Iterable[Node]) -> list[Node]:
-    """Return a shortest way from a node of ``within``, a component, back to itself.
+    """Return a shortest path from a node of ``within``, a component, back to itself.
 
-    The node is listed at both ends. Looked for from the first node only: any circle will do,
+    The node is listed at both ends. Only the first node is searched: any cycle will do, and
     the shortest through one node is short enough to be read.
     """
     inside = set(within)
@@ -68,7 +68,7 @@ def _enter(
     low: dict[Node, int],
     waiting: dict[Node, None],
 ) -> Node | None:
-    """Return the next node that was not seen yet, having noted those that were."""
+    """Return the next unvisited successor, and update ``low`` for the visited ones."""
     for other in following:
         if other not in number:
             number[other] = low[other] = len(number)

@@ -142,7 +142,7 @@ def _together(objects: Objects) -> Together:
 
 
 def _pairs(constraint: Constraint) -> Iterator[tuple[str, str, int | None]]:
-    """Yield who is placed with whom; of several sets only what each says of its own members."""
+    """Yield follower, leader and score; for several sets, only the pairs within each set."""
     points = score(constraint.score)
     if constraint.rsc and constraint.with_rsc and not constraint.sets:
         yield constraint.rsc, constraint.with_rsc, points
@@ -161,7 +161,7 @@ def _pairs(constraint: Constraint) -> Iterator[tuple[str, str, int | None]]:
 
 
 def _ends(objects: Objects) -> tuple[dict[str, str], dict[str, str]]:
-    """Return for each group and clone the member that stands for it: its first, its last.
+    """Return for each group and clone the member that represents it: its first, its last.
 
     A group follows where its first member does; who follows it is where its last member is.
     """
@@ -177,7 +177,7 @@ def _ends(objects: Objects) -> tuple[dict[str, str], dict[str, str]]:
 
 
 def _bans(objects: Objects, bits: dict[str, int]) -> tuple[dict[str, int], dict[str, str]]:
-    """Return a bit for each node that a resource is banned from, and a place that says so."""
+    """Return a bit for each node that a resource is banned from, and the place of one such ban."""
     first, _ = _ends(objects)
     certain = objects.resources.keys() - objects.clone_around.keys()
     bans: dict[str, int] = {}

@@ -1,4 +1,4 @@
-"""Rules for orders: what has to come before itself never comes."""
+"""Rules for order constraints: an action in a cycle never runs."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ Step = tuple[str, str, str]
 
 @dataclass
 class _Orders:
-    """Steps, what has to follow each, and who says so."""
+    """A graph of actions, whose edges are the order constraints."""
 
     after: dict[Step, dict[Step, tuple[str, str]]] = field(default_factory=dict)
 
     def add(self, first: Step, then: Step, name: str, place: str) -> None:
-        """Want ``then`` after ``first``, as ``name`` at ``place`` says."""
+        """Order ``then`` after ``first``, because of the constraint ``name`` at ``place``."""
         self.after.setdefault(first, {}).setdefault(then, (name, place))
         self.after.setdefault(then, {})
 
@@ -91,7 +91,7 @@ def _orders(objects: Objects) -> _Orders:
 
 
 def _add_sets(orders: _Orders, place: str, constraint: Constraint, holders: set[str]) -> None:
-    """Add what sets say: members in order, and each set after the one before.
+    """Add the edges of resource sets: members in order, and each set after the one before.
 
     Of a set that waits for any one of its members nothing is certain.
     """
@@ -140,7 +140,7 @@ def _end(name: str, holders: set[str], action: str = "start") -> Step:
 
 
 def _describe_circle(orders: _Orders, circle: list[Step]) -> tuple[list[str], str]:
-    """Return what each step of a circle says, without those between sets, and a place."""
+    """Describe each edge of a cycle except those between sets, and return a place."""
     start = next(index for index, step in enumerate(circle) if step[1] != "set")
     circle = [*circle[start:], *circle[:start]]
     sentences: list[str] = []

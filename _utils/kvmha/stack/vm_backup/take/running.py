@@ -1,6 +1,6 @@
 """The disks of a running VM at one instant, exported by libvirt. See ADR 53.
 
-QEMU saves what the guest overwrites meanwhile in scratch files in the VM's folder, and never
+QEMU saves data that the guest overwrites in scratch files in the VM's folder, and never
 touches the backups' directory. libvirt knows a checkpoint only for as long as a call needs it.
 """
 
@@ -99,7 +99,7 @@ class Running:
             eventually(lambda: still if self.is_exporting() else "", timeout=60, interval=0.05)
 
     def clean_up(self) -> None:
-        """Remove what a backup has in libvirt, in the guest and in the VM's folder."""
+        """Remove the remains of a backup in libvirt, in the guest and in the VM's folder."""
         if self.is_active():
             if self._frozen.exists():
                 self._freezer.thaw()

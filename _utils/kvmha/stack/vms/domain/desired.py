@@ -1,4 +1,4 @@
-"""From the spec of a VM to its domain XML, and from what is there to a plan."""
+"""Builds a VM's domain XML from the pillar, and plans the changes to the stored one."""
 
 from __future__ import annotations
 
@@ -46,13 +46,13 @@ _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")
 
 @immutable
 class Observed:
-    """What there is of a VM.
+    """The current state of a VM's files.
 
     ``mounted`` is the kind of filesystem at the mount point, empty when none is; then nothing
     below is known. ``xml`` is the text of the domain XML, ``is_open`` that others than root may
     read it, though it can hold passwords. ``images`` has every disk of the
     spec that exists, by its ``file``. ``leftovers`` are paths that a killed run left. ``disks``
-    is what was seen of its volumes, devices and seed, ``monitor`` the text of the program that
+    is the observed state of its volumes, devices and seed, ``monitor`` the text of the program that
     asks the guest.
     """
 
@@ -85,7 +85,7 @@ def _by_name(spec: ClusterSpec) -> dict[str, Vm]:
 
 
 def serial_log(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the path of the file that takes what the guest says on its first serial line."""
+    """Return the path of the file that logs the guest's first serial port."""
     return f"{spec.folder_of(vm)}/serial.log"
 
 
@@ -115,7 +115,7 @@ def _with_settings(root: domain.Element, vm: Vm) -> domain.Element:
 
 
 def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> domain.Element:
-    """Return what the VM's own keys stand for; its media are named as in ``stored``."""
+    """Return the XML for the VM's shorthand keys; its media are named as in ``stored``."""
     settings = vm.domain or Domain()
     root = etree.Element("domain", type=vm.type)
     domain.add(root, "name", vm.name)
@@ -186,7 +186,7 @@ def chooses_hardware(spec: ClusterSpec, vm: Vm, observed: Observed) -> bool:
 
 
 def _add_defaults(root: domain.Element, vm: Vm, arch: str) -> None:
-    """Add what nearly every guest wants, in the place of libvirt's defaults.
+    """Add the settings that most guests need, in the place of libvirt's defaults.
 
     A domain that ends stays ended: only the cluster starts it again, perhaps elsewhere.
     """
@@ -204,7 +204,7 @@ def _add_defaults(root: domain.Element, vm: Vm, arch: str) -> None:
 
 
 def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
-    """Return what has to change for ``vm``.
+    """Return the changes needed for ``vm``.
 
     A disk that the XML already names but that is gone counts as data loss: something else must be
     wrong.
@@ -297,7 +297,7 @@ def _xml_changes(spec: ClusterSpec, vm: Vm, observed: Observed, advice: list[str
 
 
 def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Change]:
-    """Return the change of the record of what is the pillar's, in an XML that is right otherwise.
+    """Return the update of the ownership record, for an XML that needs no other change.
 
     Without it a value that was there before the pillar named it would never leave with it.
     """

@@ -1,6 +1,6 @@
 """libvirt's domain XML: parse, render, addresses, differences.
 
-An address is the path of an element without ``domain`` and ``devices``, with what identifies
+An address is the path of an element without ``domain`` and ``devices``, with the key of
 one of several in brackets and an attribute behind ``@``: ``memory``, ``os.type@machine``,
 ``disk[hda].source@file``, ``interface[52:54:00:1c:2b:3a].source@bridge``.
 Source: https://libvirt.org/formatdomain.html.
@@ -58,7 +58,7 @@ def parse(text: str | bytes, *, where: str = "domain XML") -> Element:
 
 
 def unfinished(name: str, command: str) -> str:
-    """Return what stands in for the XML of a VM that must not start before ``command`` has run."""
+    """Return a placeholder XML for a VM that must not start before ``command`` has run."""
     root = etree.Element(_UNFINISHED, command=command)
     add(root, "name", name)  # the resource agent stops a VM by it
     return render(root)
@@ -92,7 +92,7 @@ def values(root: Element) -> dict[str, str]:
 
 
 def diff(name: str, old: Element, new: Element) -> list[Change]:
-    """Return what differs between two XMLs of domain ``name``.
+    """Return the differences between two XMLs of domain ``name``.
 
     A whole disk or interface that comes or goes is one change.
     """
@@ -116,7 +116,7 @@ def diff(name: str, old: Element, new: Element) -> list[Change]:
 
 
 def describe(root: Element, device: str) -> str:
-    """Return what a disk or an interface stands on, and what another device is."""
+    """Return the source of a disk or an interface, or the type of any other device."""
     child = next(child for name, child in _device_list(root) if name == device)
     source = child.find("source")
     if child.tag not in ("disk", "interface") and (source is None or not source.attrib):

@@ -63,7 +63,7 @@ def apply_lockspace(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def plan_host(spec: ClusterSpec, node: str) -> Plan:
-    """Return what is left of a move on this host, which is ``node``."""
+    """Return the remaining steps of a move on this host, which is ``node``."""
     if (new := spec.lockspace) is None or "libvirt" in spec.as_found:
         return Plan()
     if old := _configured(spec):

@@ -131,7 +131,7 @@ class Blocks(Libvirt):
 
 
 def _only_gains(on_bytes: OnBytes) -> OnBytes:
-    """Report a position only if less is left than ever: QEMU also counts what it copies again."""
+    """Report a position only if less is left than ever: QEMU also counts recopied bytes."""
     best = (0, 0)
 
     def report(done: int, total: int) -> None:

@@ -255,7 +255,7 @@ class Libvirt:
         return {name: read.get(name, "").strip() or self.xml(name) for name in names}
 
     def volumes(self, pool: str) -> dict[str, str]:
-        """Return name -> path of the volumes of an active pool, read anew."""
+        """Return name -> path of the volumes of an active pool, after a refresh."""
         self._act("pool", pool, "refresh", lambda it: it.refresh(0))
         paths = _on("pool", pool, lambda it: {v.name(): v.path() for v in it.listAllVolumes()})
         return self._ask(("vol-list", pool), paths, format_virsh.volumes)

@@ -23,7 +23,7 @@ KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
 
 @immutable
 class Identity:
-    """What a node publishes: root's public key for migrations, and its host keys.
+    """A node's public keys: root's public key for migrations, and its host keys.
 
     ``certificate`` is that of its authority for TLS. ``speeds`` has the Mbit/s of each link.
     """
@@ -58,7 +58,7 @@ class TlsTrust:
 
 @immutable
 class Observed:
-    """What there is on this node: texts of files (None: no file), and whether it has its key."""
+    """This node's SSH setup: texts of files (None: no file), and whether it has its key."""
 
     has_key: bool = False
     config: str | None = None
@@ -87,7 +87,7 @@ def is_needed(spec: ClusterSpec) -> bool:
 
 
 def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
-    """Return node -> Identity of what the pillar brings as ``kvmha_ssh``.
+    """Return each node's Identity, from the pillar key ``kvmha_ssh``.
 
     Raises KvmhaError, naming the node, where something is no public key: it would be written
     into files that let root in.
@@ -111,7 +111,7 @@ def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
 
 
 def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -> DesiredTrust:
-    """Return what ``node`` has to trust; nodes whose keys are not known yet are noted."""
+    """Return the keys that ``node`` must trust; nodes whose keys are not known yet are noted."""
     if not is_needed(spec):
         return DesiredTrust()
     peers = [peer for peer in spec.nodes if peer.name != node]
@@ -143,7 +143,7 @@ def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -
 
 
 def plan(desired: DesiredTrust, observed: Observed) -> Plan:
-    """Return what has to change. Safe at any time: nothing that is not ours is touched."""
+    """Return the needed changes. Safe at any time: nothing that is not ours is touched."""
     changes = []
     if desired.key and not observed.has_key:
         changes.append(Change(Action.CREATE, f"ssh:{KEY}", None, "a new key pair"))

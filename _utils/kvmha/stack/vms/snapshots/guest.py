@@ -1,4 +1,4 @@
-"""What libvirt does to the disks of a running guest for a snapshot. See ADR 52."""
+"""libvirt's operations on the disks of a running guest, for snapshots. See ADR 52."""
 
 from __future__ import annotations
 
