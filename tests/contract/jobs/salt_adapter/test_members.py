@@ -135,7 +135,7 @@ def test_a_renamed_cluster_must_keep_its_first_name_in_the_pillar(deploy, tmp_pa
     deploy("alpha", NODES)
     rename("beta", "alpha")
     for names in (["beta"], ["gamma", "beta"]):
-        with pytest.raises(Refused, match="begin cluster.former_names with alpha"):
+        with pytest.raises(Refused, match=r"begin cluster\.former_names with alpha"):
             rename(*names)
     rename("gamma", "alpha", "beta")
     assert members.read(tmp_path).keys() == {"gamma"}
