@@ -23,10 +23,10 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.deployment.decisions import Move
 from kvmha.operations.vm.migration import on_master as vm_migration
-from kvmha.stack.migration.host import Host as Programs
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms
 from kvmha.stack.vms.libvirt import desired
+from kvmha.stack.vms.libvirt.migration_blockers import version_in
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, options
 from tests.support.real import disks, firmware_hosts, two_libvirts
@@ -55,7 +55,7 @@ mount --bind /run/mounts.$$ /proc/$$/mounts && exec "$@"
 
 
 def version(program: str) -> tuple[int, ...]:
-    return Programs(Runner()).version(program)
+    return version_in(Runner().run([program, "--version"]).stdout)
 
 
 @dataclass
