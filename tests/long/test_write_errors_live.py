@@ -38,6 +38,8 @@ def test_guests_pause_and_go_on(story, disks, paused):
     after = guest.status()
     assert (after.boot, after.disk_errors, guest.losses(before)) == (before.boot, 0, [])
     for node in story.nodes:
-        node.run("touch /srv/vmstore/.responds && sync -f /srv/vmstore && rm /srv/vmstore/.responds")
+        node.run(
+            "touch /srv/vmstore/.responds && sync -f /srv/vmstore && rm /srv/vmstore/.responds"
+        )
     assert story.everywhere("cat /run/libvirt/qemu/{lun1,ocfs1}.pid") == qemus
     assert not reset_since(story, booted)

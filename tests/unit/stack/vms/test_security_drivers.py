@@ -20,7 +20,7 @@ PLACES = ["libvirt.qemu_conf.security_driver", "domain.seclabels of web1"]
     ],
 )
 def test_apparmor_is_refused_where_it_is_needed_and_inactive(
-    modules, minion, places, example, changed, tmp_path
+    modules, minion, places, *, example, changed, tmp_path
 ):
     changes = {
         "libvirt": {"qemu_conf": {"security_driver": "apparmor"}},
