@@ -1,4 +1,4 @@
-"""What a call has cost, in seconds and in programs that were started."""
+"""The cost of a call, in seconds and in programs that were started."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 
 _started = 0
 
@@ -28,11 +29,11 @@ class Cost:
 
     def text(self) -> str:
         """Return it for a person: ``0.12 s, 4 programs``."""
-        programs = f", {self.programs} program{'s' * (self.programs != 1)}" if self.programs else ""
+        programs = f", {counted(self.programs, 'program')}" if self.programs else ""
         return f"{self.seconds:.2f} s{programs}"
 
 
 def meter() -> Callable[[], Cost]:
-    """Return a function that tells what was spent since this call."""
+    """Return a function that measures the cost since this call."""
     began, before = time.monotonic(), _started
     return lambda: Cost(round(time.monotonic() - began, 3), _started - before)

@@ -1,9 +1,9 @@
 """Text from nodes, made harmless where it enters the master.
 
-A node is not trusted by the master or by whoever reads its words: a control character moves the
+A node is not trusted by the master or by whoever reads its text: a control character moves the
 cursor or sets the title of a terminal, a bidirectional override makes a line read as another one,
 and some characters make a file that XML or YAML readers refuse. Such characters become visible
-escapes (``\\x1b``). What a format needs beyond that (HTML, XML, Prometheus) its writer does.
+escapes (``\\x1b``). The writers of HTML, XML and Prometheus add their own escaping.
 """
 
 from __future__ import annotations
@@ -30,6 +30,11 @@ def short(raw: str, most: int = 100) -> str:
     """Return the first line of ``raw``, cut where it is longer than ``most`` characters."""
     first = raw.splitlines()[0] if raw else ""
     return first if len(first) <= most else f"{first[: most - 3]}..."
+
+
+def counted(number: int, noun: str) -> str:
+    """Return ``1 disk`` or ``2 disks``."""
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
 
 
 def some(names: Sequence[str], most: int) -> str:

@@ -7,7 +7,7 @@ from textwrap import wrap
 from typing import Any
 
 from kvmha.core import serialize
-from kvmha.core.printable import short, table
+from kvmha.core.printable import counted, short, table
 from kvmha.core.values import age, utc
 from kvmha.observing.facts.aspects import Aspect, Crm, Membership, SbdDisks, Storage, known
 from kvmha.observing.facts.fencing_history import NodeFencing
@@ -24,7 +24,7 @@ _OUT = "out of service"
 
 
 def text(status: Status) -> str:
-    """Return the whole status as lines of at most 96 characters, but for words of others."""
+    """Return the whole status as lines of at most 96 characters, except for quoted text."""
     parts = [
         [_title(status)],
         _bulleted("Problems", status.problems, "!"),
@@ -48,7 +48,7 @@ def _title(status: Status) -> str:
     nodes = status.snapshot.nodes
     answered = sum(node.answered for node in nodes)
     count = len(status.problems)
-    verdict = "healthy" if not count else f"{count} problem{'s' * (count != 1)}"
+    verdict = "healthy" if not count else counted(count, "problem")
     return (
         f"cluster {status.cluster}: {verdict}   {answered} of {len(nodes)} nodes respond   "
         f"{utc(status.snapshot.time)}"
@@ -108,7 +108,7 @@ def _state(status: Status, node: ObservedNode) -> str:
 
 
 def _partitions(status: Status) -> list[str]:
-    """Return the partitions side by side: who is in each, and what runs there."""
+    """Return the partitions side by side: the nodes and the VMs of each."""
     columns = [_column(status, part) for part in status.partitions]
     heads = ("partitions", "members", "votes", "DC", "VMs", "addresses")
     rows = [(head, *(column[place] for column in columns)) for place, head in enumerate(heads)]

@@ -1,21 +1,22 @@
-"""corosync on this node: its configuration, its key, and what it says of the cluster."""
+"""corosync on this node: its configuration, its key, and its view of the cluster."""
 
 from __future__ import annotations
 
 import hashlib
+import io
+import json
 import logging
 import re
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, limits, saved_text
+from kvmha.core import files, limits
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
-from kvmha.core.memo import once
+from kvmha.core.memo import once_per_look
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
@@ -50,10 +51,9 @@ SWITCHING = "kvmha.switching"  # in corosync's map while it has not read its new
 def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
     """Return the pillar document that describes ``text``, or the ``corosync.conf`` at ``path``.
 
-    Raises KvmhaError when there is none, InvalidInput for what cannot be read or said.
+    Raises KvmhaError when there is none, InvalidInput for lines that are invalid or have no key.
     """
-    read = partial(files.read_saved, errors="surrogateescape")  # comments may be Latin-1
-    content = text.removeprefix(saved_text.BOM) if text else _conf(path, read)
+    content = text.removeprefix(format_conf.BOM) if text else _conf(path, _read_unicode)
     if content is None:
         raise KvmhaError(f"there is no {path}", hint="specify the file with path=")
     document = format_conf.parse(content)
@@ -64,9 +64,23 @@ def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
     return export.export(document)
 
 
+def _read_unicode(path: Path, limit: limits.Limit) -> str | None:
+    """Return the text of a file in UTF-8, UTF-16 or UTF-32. Its comments may be Latin-1."""
+    if (data := files.read_bytes(path, limit)) is None:
+        return None
+    try:
+        return io.TextIOWrapper(
+            io.BytesIO(data), json.detect_encoding(data), "surrogateescape"
+        ).read()
+    except UnicodeDecodeError as error:
+        reason = f"{path} is not valid {error.encoding.upper()}"
+        raise KvmhaError(reason, hint="save it as UTF-8") from None
+
+
+@once_per_look
 def version(runner: Runner) -> int:
     """Return the major version of the corosync that is installed here; 0 where there is none."""
-    done = once("corosync -v", lambda: runner.attempt(["corosync", "-v"]))
+    done = runner.attempt(["corosync", "-v"])
     match = re.search(r"version '(\d+)", done.stdout) if done else None
     return int(match[1]) if match else 0
 
@@ -74,7 +88,7 @@ def version(runner: Runner) -> int:
 def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> ClusterSpec:
     """Return ``spec`` as this host's corosync takes it: the installed one, or its platform's.
 
-    Raises InvalidInput for what that version cannot do.
+    Raises InvalidInput for settings that this version lacks.
     """
     installed = version(runner) or platforms.for_grains(grains).corosync
     return validate_version.fitted(spec, installed)
@@ -83,7 +97,7 @@ def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> Clus
 def plan_conf(
     runner: Runner, spec: ClusterSpec | ClusterPart, path: Path = CONF, *, live: bool = True
 ) -> Plan:
-    """Return what would change in ``corosync.conf``; starts a program only if something does.
+    """Return the changes to ``corosync.conf``; starts a program only if there are any.
 
     A file that is not ``live`` is not the one that corosync runs with: nothing is disturbed.
     """
@@ -100,8 +114,8 @@ def apply_conf(
 ) -> Plan:
     """Write ``corosync.conf`` and, if corosync runs and can take it over, reload it.
 
-    A change that needs the cluster stopped is written only: corosync goes on with what it
-    has read. Raises CommandFailed when corosync refuses the new file or the reload, with the
+    A change that needs the cluster stopped is only written: corosync keeps its running
+    settings. Raises CommandFailed when corosync refuses the new file or the reload, with the
     old file in place, and StalePlan when the plan is not the one that was expected.
     A file that is not ``live`` is written, and no program is asked.
     """
@@ -155,9 +169,9 @@ def running(runner: Runner) -> format_conf.Section:
     return format_cmap.parse(_map(runner, *format_cmap.KEYS))
 
 
+@once_per_look
 def _map(runner: Runner, *prefixes: str) -> str:
-    argv = ("corosync-cmapctl", *prefixes)
-    done = once(argv, lambda: runner.attempt(argv))
+    done = runner.attempt(["corosync-cmapctl", *prefixes])
     return done.stdout if done and done.returncode == 0 else ""
 
 
@@ -254,7 +268,7 @@ def _observe_conf(
 
 
 def unmanaged(spec: ClusterSpec, path: Path = CONF) -> tuple[str, ...]:
-    """Return the addresses of what corosync.conf has beside the pillar, where that is told."""
+    """Return the addresses of settings that the pillar lacks, if it asks to report them."""
     text = _conf(path)
     if text is None or spec.unmanaged != "report":
         return ()
@@ -297,7 +311,7 @@ def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.r
 
 
 def accepts(runner: Runner, text: str) -> None:
-    """Raise CommandFailed, with corosync's words, when it would not start with ``text``.
+    """Raise CommandFailed, with corosync's message, when it would not start with ``text``.
 
     The key is checked apart, since it may come later: a made-up one stands in for it. So does a
     folder for those of state and logs, which some packages leave to systemd to make at the start.
@@ -347,7 +361,7 @@ def quorum(runner: Runner, path: Path = CONF) -> format_tools.Quorum | None:
 
 
 def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
-    """Return what corosync here says of quorum, members and links; two programs at most.
+    """Return this node's view of quorum, members and links; two programs at most.
 
     Keys: running, quorate, votes, expected_votes, members (names, ids where there are none),
     links ({number: {node id: state}}) and conf_sha256 (equal on all nodes of a cluster).

@@ -9,10 +9,11 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from kvmha.core import limits, saved_text
+from kvmha.core import limits
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import canonical
 
+BOM = "\ufeff"
 FILE = "corosync.conf"
 
 # Sections that can be repeated, and the keys of which the first that is said tells them apart.
@@ -64,9 +65,9 @@ class Section:
         return values[-1] if values else None
 
     def set(self, key: str, value: str | None) -> None:
-        """Make ``key`` say ``value`` in its present place; None removes it.
+        """Set ``key`` to ``value`` without moving it; None removes it.
 
-        A value that means the same already is left as it is written.
+        An equivalent value keeps its spelling.
         """
         put(self, key, value, ())
 
@@ -114,11 +115,10 @@ def parse(text: str) -> Section:
 
 def refuse_encoding(text: str, name: str) -> None:
     """Raise InvalidInput for UTF-16 and for a byte order mark: corosync starts with neither."""
-    try:
-        saved_text.refuse_wide(saved_text.as_saved(text[:4]), name)
-    except saved_text.NotText as error:
-        raise InvalidInput(name, [Problem(f"{name}:1", error.reason, error.hint)]) from None
-    if text.startswith(saved_text.BOM):
+    if "\0" in text[:4]:
+        message = "is encoded in UTF-16 or UTF-32"
+        raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8")])
+    if text.startswith(BOM):
         message = "begins with a byte order mark (BOM), which corosync cannot read"
         raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8 without BOM")])
 
@@ -140,7 +140,7 @@ def _refused(line: str, depth: int) -> str:
 
 
 def render(document: Section) -> str:
-    """Return the text of ``document``, which ``parse`` reads back to the same."""
+    """Return the text of ``document``, which ``parse`` reads back unchanged."""
     return "\n".join(_lines(document, 0)) + "\n"
 
 
@@ -191,7 +191,7 @@ def _walk(
 
 
 def identity(path: str, section: Section) -> str:
-    """Return what tells this section at ``path`` from others of its name, or nothing.
+    """Return the value that distinguishes a section at ``path`` from its namesakes, if any.
 
     An interface without a number is that of link 0.
     """
@@ -215,7 +215,7 @@ def entries(
 
 
 def put(scope: Section, path: str, value: str | None, repeated: Collection[str]) -> Entry | None:
-    """Make the value at ``path`` say ``value`` where it stands; None removes it.
+    """Set the key at ``path`` to ``value`` without moving it; None removes it.
 
     Of several the last counts, as in corosync; the others go.
     """
@@ -269,7 +269,7 @@ def same_node(candidates: list[Section], desired: Section) -> Section | None:
 
 
 def is_placeholder(document: Section) -> bool:
-    """Tell whether this is what a package ships: a cluster of one node at the loopback."""
+    """Return True for a package's default file: one node with the loopback address."""
     addresses = [node.get("ring0_addr") or "" for node in nodes(document)]
     return bool(addresses) and all(
         address.startswith("127.") or address in ("::1", "localhost") for address in addresses

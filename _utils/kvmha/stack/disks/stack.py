@@ -1,4 +1,4 @@
-"""What stands on a block device of this node: partitions, maps, arrays, and who uses them."""
+"""The partitions, maps and arrays on top of this node's block devices, and their use."""
 
 from __future__ import annotations
 
@@ -6,35 +6,34 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.core.settings_file import split_lines
 from kvmha.stack.disks import identity
-from kvmha.stack.host.format_fstab import unescape
+from kvmha.stack.host.format_fstab import mountinfo, unescape
 
 _SYSFS = Path("/sys/dev/block")
 
 
 def user(number: str) -> str:
-    """Return who uses the device ``number`` (``8:16``) or what stands on it, or nothing.
+    """Return the use of the device ``number`` (``8:16``) or of one on top of it, if any.
 
-    ``mounted at /x``, ``used as swap``, or, when nobody uses what holds it, ``held by dm-3``.
+    ``mounted at /x``, ``used as swap``, or, if its holder is unused, ``held by dm-3``.
     """
     names = ", ".join(holders(number))
     return use(number) or (f"held by {names}" if names else "")
 
 
 def use(number: str) -> str:
-    """Return where the device ``number``, or what stands on it, is mounted or swap, or nothing."""
+    """Return the mount or swap use of the device ``number`` or of one on top of it, if any."""
     uses = dict(_uses())
     return next((uses[device] for device in (number, *above(number)) if device in uses), "")
 
 
 def holders(number: str) -> list[str]:
-    """Return the names of the maps and arrays that stand on the device ``number``."""
+    """Return the names of the maps and arrays on top of the device ``number``."""
     return [folder.name for folder in _holders(number)]
 
 
 def above(number: str) -> Iterator[str]:
-    """Yield the number of each device that stands on the device ``number``, at any height."""
+    """Yield the number of each device on top of the device ``number``, at any height."""
     for folder in (*partitions(number), *_holders(number)):
         device = (files.read(folder / "dev") or "").strip()
         if device:
@@ -78,14 +77,12 @@ def _holders(number: str) -> list[Path]:
 def _uses() -> Iterator[tuple[str, str]]:
     """Yield number and use of each device that is swap or mounted; of two uses the last counts.
 
-    Btrfs mounts under numbers of its own, so that the name of the source has to tell: proc(5).
+    Btrfs mounts under numbers of its own, so its device is found by the source's name: proc(5).
     """
     for line in (files.read("/proc/swaps") or "").splitlines()[1:]:
         yield identity.number(unescape(line.split()[0])), "used as swap"
-    for line in reversed(split_lines(files.read("/proc/self/mountinfo") or "")):
-        fields, _, filesystem = line.partition(" - ")
-        _, _, number, _, point, *_ = fields.split()
-        source = unescape(filesystem.split()[1])
+    for mount in reversed(mountinfo(files.read("/proc/self/mountinfo") or "")):
+        number = mount.number
         if number.startswith("0:"):
-            number = identity.number(source) if source.startswith("/") else ""
-        yield number, f"mounted at {unescape(point)}"
+            number = identity.number(mount.source) if mount.source.startswith("/") else ""
+        yield number, f"mounted at {mount.point}"

@@ -1,6 +1,6 @@
-"""Installing and updating packages on SUSE: what stops zypper, with the way out.
+"""Installing and updating packages on SUSE: zypper's errors, each with a next step.
 
-Salt's own module waits for a locked package manager for ever, and repeats zypper's words.
+Salt's own module waits for a locked package manager for ever, and repeats zypper's output.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.core.printable import counted
 from kvmha.core.runner import Result, Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.host.packages import channels_hint, holder, managed_by
@@ -69,7 +70,7 @@ def explaining_warnings() -> Iterator[None]:
             case {"result": {"retcode": status}, "changes": changes} if status in _WARNINGS:
                 cause, step = _WARNINGS[status]
                 raise KvmhaError(
-                    f"zypper has updated {len(changes)} package(s), but {cause}",
+                    f"zypper has updated {counted(len(changes), 'package')}, but {cause}",
                     hint=f"{step}; the host stays in maintenance until you repeat the command",
                 ) from None
         raise
@@ -116,7 +117,7 @@ def _managed_by(output: str) -> str:
 
 
 def _explained(runner: Runner, missing: Sequence[str], refreshed: str, tried: str) -> KvmhaError:
-    """Return what zypper's answers mean, and the next step."""
+    """Return the cause of zypper's failure, and the next step."""
     if held := _HELD.findall(tried):
         names = " ".join(shlex.quote(name) for name in _locks(held))
         return KvmhaError(f"locked packages: {', '.join(held)}", hint=f"zypper removelock {names}")

@@ -14,7 +14,6 @@ from typing import Any
 from kvmha.core import limits, values
 from kvmha.core.errors import Problem
 from kvmha.core.immutable import immutable
-from kvmha.core.saved_text import NotText
 
 KEY = "kvmha"
 # The next step, by the words of PyYAML's message.
@@ -45,7 +44,7 @@ class Finding:
 
 
 def unrendered(text: str) -> Finding | None:
-    """Return why ``text`` is no plain YAML, or None: what a template says is known to Salt alone.
+    """Return why ``text`` is no plain YAML, or None: only Salt can render a template.
 
     A first line ``#!yaml`` means that Salt does not render Jinja; without one it does.
     """
@@ -63,9 +62,15 @@ def unrendered(text: str) -> Finding | None:
     return Finding(*where, Problem("file", message, hint, "JINJA"))
 
 
-def no_text(error: NotText) -> Finding:
-    """Return the finding for a file that is no UTF-8, as older editors and Windows save it."""
-    return Finding(error.line, error.column, Problem("file", error.reason, error.hint, "NOT_UTF8"))
+def not_utf8(valid: str) -> Finding:
+    """Return the finding for a file that is UTF-8 only up to the end of the text ``valid``."""
+    problem = Problem("file", "is not valid UTF-8", "save it as UTF-8", "NOT_UTF8")
+    return Finding(*_line_and_column(valid, len(valid)), problem)
+
+
+def wide(text: str) -> Finding | None:
+    """Return the finding for UTF-16 or UTF-32 without a byte order mark, which decodes as UTF-8."""
+    return not_utf8("") if "\0" in text[:4] else None
 
 
 def beyond_python(error: Exception, text: str) -> Finding:
@@ -124,7 +129,7 @@ def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
 
 
 def beside(keys: Iterable[str], names: Collection[str]) -> Iterator[Problem]:
-    """Yield a warning for each of ``keys``, which stand beside ``kvmha``, that is in ``names``."""
+    """Yield a warning for each of ``keys``, the siblings of ``kvmha``, that is in ``names``."""
     for key in keys:
         if key in names:
             message = f"is at the same level as {KEY}, so kvmha ignores it"
@@ -146,7 +151,7 @@ def unmatched(root: Any, place: str) -> str:
 
 
 def repeated_keys(root: Any) -> Iterator[Finding]:
-    """Yield keys that stand twice in one mapping: YAML keeps the last, Salt refuses the file."""
+    """Yield keys that occur twice in one mapping: YAML keeps the last, Salt refuses the file."""
     for node, place in nodes(root):
         yield from _repeated(node, place)
 

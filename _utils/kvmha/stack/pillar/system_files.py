@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
@@ -10,7 +11,7 @@ from typing import Any, TypedDict
 
 import yaml
 
-from kvmha.core import files, limits, saved_text
+from kvmha.core import files, limits
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.secrets import without_values
 from kvmha.model.cluster import ClusterSpec
@@ -88,7 +89,7 @@ def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) ->
 
 
 def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
-    """Return ``line``; where Salt says in it that it cannot read a file of the pillar, which one.
+    """Return ``line``, with the file's path if it is Salt's error about an unreadable SLS.
 
     ``roots`` are ``pillar_roots`` of the master.
     """
@@ -107,15 +108,18 @@ def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
 def _read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
     try:
         with Path(path).open("rb") as stream:
-            text = saved_text.utf8(files.content(stream, path, limits.PILLAR), path)
+            data = files.content(stream, path, limits.PILLAR)
+        text = io.TextIOWrapper(io.BytesIO(data), "utf-8-sig").read()
     except OSError as error:
         stopper = Finding(0, 0, Problem("", str(error.strerror)))
-    except saved_text.NotText as error:
-        stopper = format_file.no_text(error)
+    except UnicodeDecodeError as error:
+        stopper = format_file.not_utf8(error.object[: error.start].decode())
     except KvmhaError as error:
         stopper = Finding(1, 1, Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE"))
     else:
-        parsed = format_file.unrendered(text) or _parse(path, text, loader)
+        parsed = (
+            format_file.wide(text) or format_file.unrendered(text) or _parse(path, text, loader)
+        )
         if isinstance(parsed, PillarFile):
             return parsed
         stopper = parsed
@@ -222,7 +226,7 @@ def _check_document(
 
 
 def _unavailable(spec: ClusterSpec, grains: Grains) -> list[Problem]:
-    """Return what the platforms of the nodes lack, each once, as far as these are known."""
+    """Return the features that the nodes' known platforms lack, each once."""
     problems: list[Problem] = []
     for node_grains in grains([node.minion_id for node in spec.nodes]).values():
         try:

@@ -42,6 +42,7 @@ from kvmha.unattended.watcher.delivery import Courier
 from kvmha.unattended.watcher.host import Host
 from kvmha.unattended.watcher.keeper import Keeper
 from kvmha.unattended.watcher.movements import movements, with_unseen
+from kvmha.upgrades import watcher_state
 
 log = logging.getLogger(__name__)
 
@@ -119,13 +120,15 @@ class Watcher:
         path = files.below(root, MEMORY)
         self._memory = records.parse_cache(Memory, files.read(path), path) or Memory(clock())
         self._state = read_state(root) or State()
+        for entry in self._state.tracker.entries.values():
+            entry.source = watcher_state.source_name(entry.source)
         self._state.start((files.read(files.below(root, BOOT_ID)) or "").strip())
         self._failed: set[str] = set()
         self._saved: object = None
         self._texts: dict[str, str] = {}
 
     def watch(self) -> None:
-        """Look at the cluster once; record and post the news that this node sends."""
+        """Check the cluster once; record the new events, and post those that this node sends."""
         if not (settings := outbox.read_settings(self._root)):
             return
         began = self._clock()
@@ -244,7 +247,7 @@ def _feed_watchdog(address: str) -> None:
 
 
 def main(root: Path) -> NoReturn:
-    """Deliver and mend in threads, so that neither a slow server nor a daemon delays a look."""
+    """Send messages and repair daemons in threads, so that neither delays a check."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     courier = Courier(root)
     delivery = (lambda: courier.deliver(time.monotonic()), _DELIVER)

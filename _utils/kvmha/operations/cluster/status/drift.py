@@ -8,6 +8,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
+from kvmha.core.printable import counted
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
@@ -31,7 +32,7 @@ class _Deployed:
 
 
 def note_deployment(master: Master) -> None:
-    """Record that the cluster is as the pillar says now."""
+    """Record that the current pillar has been deployed."""
     pillar, cluster = master.cluster(None)
     master.keep(cluster, _DEPLOYED, _Deployed(pillar, utc(master.world.now(), _ISO)))
 
@@ -87,9 +88,9 @@ def _entry(answer: Mapping[str, tuple[float, str]] | Unknown, address: str) -> t
 
 
 def text(result: Mapping[str, Any]) -> str:
-    """Return what ``check`` has found, for a person."""
+    """Format the result of ``check`` for the terminal."""
     count = len(result["drift"])
-    lines = [f"{count} difference{'s' * (count != 1)} from the pillar (found -> desired):"]
+    lines = [f"{counted(count, 'difference')} from the pillar (found -> desired):"]
     for item in result["drift"]:
         lines += [f"  {item['text']}", f"      since {item['since']}; changed by: {item['by']}"]
     lines.append("Nothing was changed. To fix the drift, start with: salt-run kvmha.plan")

@@ -1,4 +1,4 @@
-"""What an import does, and the pillar entry of its VM."""
+"""The plan of an import, and the pillar entry of its VM."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from typing import Any
 from kvmha.core import values
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.printable import counted
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.vm.importing.machine import LINUX, WINDOWS, Machine, SourceDisk
 from kvmha.stack.vms.domain.identity import derived_mac
@@ -23,7 +24,7 @@ Networks = str | Mapping[str, Any]
 
 @immutable
 class Request:
-    """What to import, and where to. ``uses_v2v``: virt-v2v installs drivers in the guest."""
+    """An import's source and target. ``uses_v2v``: virt-v2v installs drivers in the guest."""
 
     path: str
     name: str = ""
@@ -43,7 +44,7 @@ class Drivers:
 
 @immutable
 class Survey:
-    """What a node says of an import. ``stamp`` identifies the files that it has read.
+    """A node's findings about a source. ``stamp`` identifies the files that it has read.
 
     ``unverified`` are files whose checksums the run verifies, ``copied`` the disks that an earlier
     run has finished, and ``imported`` is set once the VM's folder exists. ``twin`` has the
@@ -63,7 +64,7 @@ class Survey:
 
 @immutable
 class Abilities:
-    """What a node has for an import; ``filesystems`` are those that it has mounted."""
+    """A node's tools for an import; ``filesystems`` are those that it has mounted."""
 
     has_v2v: bool
     bridges: tuple[str, ...]
@@ -124,7 +125,8 @@ def hardware(survey: Survey) -> Iterator[str]:
     )
     if machine.vcpus > 1:
         chosen = "" if cores == machine.cores else "; the source has no usable layout"
-        yield f"CPU: {machine.vcpus // cores} socket(s) of {cores} core(s){chosen}"
+        sockets = counted(machine.vcpus // cores, "socket")
+        yield f"CPU: {sockets} of {counted(cores, 'core')}{chosen}"
     for index, disk in enumerate(disk_files(machine).values()):
         size = f", {values.rounded_size(disk.size)}" if disk.size else ""
         yield f"disk {disk.place}: {disk.file or 'blank'}{size}{'' if index else ', boots'}"
@@ -143,7 +145,7 @@ def hardware(survey: Survey) -> Iterator[str]:
 
 
 def obstacles(machine: Machine, *, has_drivers: bool) -> Iterator[str]:
-    """Yield what speaks against ``machine``; ``has_drivers``: it has or gets those for virtio."""
+    """Yield reasons not to import ``machine``. With ``has_drivers``, it supports virtio."""
     if not machine.memory:
         yield "the descriptor has no memory size (hint: export the VM again)"
     if not machine.disks:
@@ -254,7 +256,7 @@ def _domain(machine: Machine, *, is_uefi: bool) -> dict[str, Any]:
 
 
 def plan(survey: Survey, *, uses_v2v: bool) -> Plan:
-    """Return what the run does."""
+    """Return the plan of the import."""
     address, machine = f"import:{survey.name}", survey.machine
     changes = [
         Change(Action.RUN, f"{address}:checksum[{name}]", None, "verify")

@@ -45,6 +45,7 @@ from kvmha.stack.vms.lock import refuse_busy
 from kvmha.stack.vms.tasks.record import RESTORE
 from kvmha.stack.vms.tasks.tasks import Task, running
 from kvmha.stack.vms.vm_disks import note_install
+from kvmha.upgrades.vm_backups import FIRMWARE_DRAFT
 
 _FREEING_SECONDS = 120.0
 
@@ -60,7 +61,7 @@ class Preview:
 
 @looks
 def preview(here: NodeContext, request: Request) -> Preview:
-    """Return what ``restore`` would do. It reads the manifests, and not yet the disks."""
+    """Return the plan of ``restore``. It reads the manifests, and not yet the disks."""
     work = survey(here, request)
     notes = refuse_busy(str(work.folder))
     stopping = stop.plan(here, work)
@@ -71,7 +72,7 @@ def preview(here: NodeContext, request: Request) -> Preview:
 
 @lasts
 def restore(here: NodeContext, request: Request, expect: str) -> Plan:
-    """Do what ``preview`` has returned with the digest ``expect``; return what is left to say."""
+    """Apply the plan of ``preview`` whose digest is ``expect``; return notes for the user."""
     try:
         return _restore(here, request, expect)
     except Damaged:
@@ -177,7 +178,7 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
 
 
 def _warnings(work: Restore) -> Iterator[str]:
-    """Yield what to know before the restore."""
+    """Yield the warnings to show before the restore."""
     name, last = work.vm.name, work.before
     if last.backup == work.backup.name:
         yield f"this restore has succeeded already: {last.text(name)}"
@@ -196,7 +197,7 @@ def _warnings(work: Restore) -> Iterator[str]:
 
 
 def _notes(work: Restore) -> Iterator[str]:
-    """Yield what to know about the restored VM."""
+    """Yield the notes about the restored VM."""
     yield from work.backup.notes
     if work.left_out:
         yield f"not taken from the backup: {', '.join(work.left_out)}"
@@ -205,7 +206,7 @@ def _notes(work: Restore) -> Iterator[str]:
 
 
 def _prepare(here: NodeContext, task: Task, work: Restore) -> None:
-    """Read all of the backup while the VM runs: copy what has room, and verify the rest."""
+    """Read all of the backup while the VM runs: copy the disks that fit, and verify the rest."""
     files.make_folder(work.folder)
     for disk in work.disks:
         if disk in work.late_disks:
@@ -267,7 +268,7 @@ def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
 def _remove_drafts(work: Restore) -> None:
     for disk in work.file_disks:
         files.remove(disk.draft)
-    files.remove_folder(work.folder / ".firmware.restored")  # of release 1.0
+    files.remove_folder(work.folder / FIRMWARE_DRAFT)
 
 
 def _write_record(work: Restore, record: Record) -> None:

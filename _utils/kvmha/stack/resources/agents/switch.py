@@ -17,9 +17,9 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption
 from kvmha.core.values import utc
 from kvmha.stack.pacemaker.cib import merge
-from kvmha.stack.pacemaker.cib.document import AVOID_SICK, UPLINK, DesiredCib, parse, view
+from kvmha.stack.pacemaker.cib.document import DesiredCib, parse, view
 from kvmha.stack.pacemaker.cib.marks import HOLD
-from kvmha.stack.resources.agents.virtual_domain import LIVE_PARAMS, OWN_PARAMS
+from kvmha.stack.resources.agents.virtual_domain import LIVE_PARAMS
 
 OURS, STOCK = "kvmha", ("heartbeat", "pacemaker")
 PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch
@@ -39,7 +39,7 @@ _NOT_RUNNING, _NOT_INSTALLED = "7", "5"
 
 @immutable
 class Edited:
-    """A CIB with what is desired in it; ``simulated`` is the one that shows what that costs.
+    """A CIB with the desired changes; ``simulated`` is the version that predicts disruptions.
 
     The resources in ``switched`` must get their part of it by a switch, not by a plain patch.
     """
@@ -82,7 +82,7 @@ def edit(text: str, desired: DesiredCib) -> Edited:
 
 
 def _is_live(old: Any, new: Any) -> bool:
-    """Return True if the definitions differ, but only in what a running VM does not depend on."""
+    """Return True if the definitions differ, but in nothing that a running VM depends on."""
 
     def params(primitive: Any) -> set[tuple[str, str]]:
         pairs = primitive.iterfind("instance_attributes/nvpair")
@@ -101,7 +101,7 @@ def _define(primitive: Any, model: Any) -> None:
 
 
 def leftovers(root: Any) -> list[Any]:
-    """Return what a switch has put into the CIB, and has not taken out yet."""
+    """Return the temporary objects that a switch has left in the CIB."""
     path = "configuration/resources//*[self::primitive or self::meta_attributes]"
     found = root.xpath(f"{path}[starts-with(@id, $prefix)]", prefix=PREFIX)
     return [element for element in found if element.getparent() not in found]
@@ -128,7 +128,7 @@ def add_check(root: Any, kind: str, now: float) -> None:
 
 
 def remove_checks(root: Any) -> None:
-    """Remove what ``add_check`` has added."""
+    """Remove the objects that ``add_check`` has added."""
     for element in leftovers(root):
         if element.tag == "primitive":
             element.getparent().remove(element)
@@ -164,7 +164,7 @@ def _stock_types(primitives: Iterable[Any]) -> list[str]:
 def begin(root: Any, edited: Edited, until: float) -> None:
     """Give the switched resources their new definitions, and hold all resources ``until`` then.
 
-    All are held: while a VM is probed, Pacemaker would move or stop what depends on it. Maintenance
+    All are held: while a VM is probed, Pacemaker would move or stop its dependents. Maintenance
     mode cancels the monitor of a switched one. Pacemaker would otherwise replace it, may lose the
     result of the new one, and then restarts the VM for that timeout.
     """
@@ -188,37 +188,6 @@ def history(root: Any, resource: str) -> str:
     operations = f"{_MEMBERS}//lrm_resource[@id='{resource}']/lrm_rsc_op"
     keys = " ".join(root.xpath(f"{operations}/@transition-key"))
     return f"{operations}[contains('{keys}', @transition-key)]"
-
-
-def upgrade(saved: Any, current: Any) -> None:
-    """Add kvmha's agents in ``current``, and the settings they rely on, to an older backup."""
-    ours = _wrapped(current, OURS)
-    for name, primitive in _wrapped(saved, *STOCK).items():
-        if name in ours:
-            primitive.set("provider", OURS)
-            if primitive.get("type") == "VirtualDomain":
-                _upgrade_vm(primitive, ours[name])
-    rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
-    rules += f" | constraints/rsc_location[starts-with(@id, '{AVOID_SICK}')]"
-    watch = "resources/clone[primitive/@type=$kind]"
-    if not saved.xpath(watch, kind="UplinkWatch"):
-        rules += f" | constraints/rsc_location[starts-with(@id, '{UPLINK}')]"
-    for kind in ("StorageWatch", "UplinkWatch"):
-        if not saved.xpath(watch, kind=kind):
-            saved.find("resources").extend(map(copy.deepcopy, current.xpath(watch, kind=kind)))
-    known = set(saved.xpath(".//@id"))
-    for location in current.xpath(rules):
-        if location.get("id") not in known and known.issuperset(location.xpath("@rsc")):
-            saved.find("constraints").append(copy.deepcopy(location))
-
-
-def _upgrade_vm(primitive: Any, model: Any) -> None:
-    pairs = model.iterfind("instance_attributes/nvpair")
-    own = (copy.deepcopy(pair) for pair in pairs if pair.get("name") in OWN_PARAMS)
-    primitive.find("instance_attributes").extend(own)
-    for timeout in model.xpath("operations/op[@name='stop']/@timeout"):
-        for stop in primitive.iterfind("operations/op[@name='stop']"):
-            stop.set("timeout", timeout)
 
 
 def _wrapped(configuration: Any, *providers: str) -> dict[str, Any]:

@@ -1,6 +1,6 @@
 """The disks of a running VM at one instant, exported by libvirt. See ADR 53.
 
-QEMU saves what the guest overwrites meanwhile in scratch files in the VM's folder, and never
+QEMU saves data that the guest overwrites in scratch files in the VM's folder, and never
 touches the backups' directory. libvirt knows a checkpoint only for as long as a call needs it.
 """
 
@@ -27,7 +27,6 @@ from kvmha.stack.vms import bitmaps, freezes
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.overlays import target_of
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.libvirt.virsh import Virsh
 
 # libvirt has a private folder for each domain here; AppArmor and SELinux let QEMU listen in it.
 PRIVATE = Path("/var/lib/libvirt/qemu")
@@ -40,7 +39,7 @@ class Running:
 
     def __init__(self, here: NodeContext, vm: Vm) -> None:
         self._here, self._vm, self._name = here, vm, vm.name
-        self._virsh = Virsh(here.runner, here.uri).run
+        self._virsh = Libvirt(here.runner, here.uri).run
         self._bitmaps = bitmaps.Bitmaps(here.runner, here.uri, vm.name)
         self._freezer = freezes.Freezer(here.runner, here.uri, vm.name)
         self.scratch = Path(here.cluster.folder_of(vm), SCRATCH)
@@ -100,7 +99,7 @@ class Running:
             eventually(lambda: still if self.is_exporting() else "", timeout=60, interval=0.05)
 
     def clean_up(self) -> None:
-        """Remove what a backup has in libvirt, in the guest and in the VM's folder."""
+        """Remove the remains of a backup in libvirt, in the guest and in the VM's folder."""
         if self.is_active():
             if self._frozen.exists():
                 self._freezer.thaw()

@@ -1,4 +1,4 @@
-"""Which ssh keys each node has to trust so that VMs can move live, and what is still missing.
+"""The SSH keys that each node must trust for live migration, and the plan to install them.
 
 Why the keys travel as they do: docs/adr/0013-public-keys-travel-as-pillar.md.
 """
@@ -23,7 +23,7 @@ KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
 
 @immutable
 class Identity:
-    """What a node publishes: root's public key for migrations, and its host keys.
+    """A node's public keys: root's public key for migrations, and its host keys.
 
     ``certificate`` is that of its authority for TLS. ``speeds`` has the Mbit/s of each link.
     """
@@ -58,7 +58,7 @@ class TlsTrust:
 
 @immutable
 class Observed:
-    """What there is on this node: texts of files (None: no file), and whether it has its key."""
+    """This node's SSH setup: texts of files (None: no file), and whether it has its key."""
 
     has_key: bool = False
     config: str | None = None
@@ -70,7 +70,7 @@ class Observed:
 class DesiredTrust:
     """The lines of our block in each file; none of them where nothing moves by ssh.
 
-    With ``keeps``, what a node trusts already stays: the pillar brings no keys at all.
+    With ``keeps``, the pillar has no keys at all, and the node keeps those that it trusts.
     """
 
     key: bool = False
@@ -87,7 +87,7 @@ def is_needed(spec: ClusterSpec) -> bool:
 
 
 def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
-    """Return node -> Identity of what the pillar brings as ``kvmha_ssh``.
+    """Return each node's Identity, from the pillar key ``kvmha_ssh``.
 
     Raises KvmhaError, naming the node, where something is no public key: it would be written
     into files that let root in.
@@ -111,7 +111,7 @@ def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
 
 
 def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -> DesiredTrust:
-    """Return what ``node`` has to trust; nodes whose keys are not known yet are noted."""
+    """Return the keys that ``node`` must trust; nodes whose keys are not known yet are noted."""
     if not is_needed(spec):
         return DesiredTrust()
     peers = [peer for peer in spec.nodes if peer.name != node]
@@ -143,7 +143,7 @@ def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -
 
 
 def plan(desired: DesiredTrust, observed: Observed) -> Plan:
-    """Return what has to change. Safe at any time: nothing that is not ours is touched."""
+    """Return the needed changes. Safe at any time: nothing that is not ours is touched."""
     changes = []
     if desired.key and not observed.has_key:
         changes.append(Change(Action.CREATE, f"ssh:{KEY}", None, "a new key pair"))
@@ -174,11 +174,13 @@ def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | No
     authorized = list(desired.authorized.values())
     known = [line for lines in desired.known.values() for line in lines]
     if desired.keeps:
+        from kvmha.upgrades.authorized_keys import without_shell  # noqa: PLC0415 - ADR 80
+
         authorized, known = (
             marked_block.lines_of(text or "") or []
             for text in (observed.authorized, observed.known)
         )
-        authorized = [format_openssh.without_shell(line) for line in authorized]
+        authorized = [without_shell(line, format_openssh.LIBVIRT_ONLY) for line in authorized]
     return [
         ("config", observed.config, list(desired.config)),
         ("authorized_keys", observed.authorized, authorized),
