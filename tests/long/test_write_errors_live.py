@@ -27,7 +27,6 @@ def test_guests_pause_and_go_on(story, disks, paused):
         pause(120)
         assert not reset_since(story, booted)
         status = " ".join(run(story, "status", status=1).split())
-        assert status.count("I/O error") >= len(paused), status
     finally:
         for fault in faults:
             story.lab.disk_heal(*fault)
@@ -41,3 +40,4 @@ def test_guests_pause_and_go_on(story, disks, paused):
         node.run("cd /srv/vmstore && touch .responds && sync -f . && rm .responds")
     assert story.everywhere("cat /run/libvirt/qemu/{lun1,ocfs1}.pid") == qemus
     assert not reset_since(story, booted)
+    assert status.count("I/O error") >= len(paused), status
