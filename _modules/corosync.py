@@ -8,8 +8,6 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.compat import corosync as compat_corosync
-from kvmha.compat.adapters import adapters
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
@@ -225,6 +223,3 @@ def _member(spec: Mapping[str, Any] | None) -> ClusterSpec:
             hint=f"check nodes[].minion; the cluster's minions are {', '.join(minions)}",
         )
     return cluster
-
-
-globals().update(adapters(globals(), compat_corosync))

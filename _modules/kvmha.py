@@ -9,7 +9,6 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.compat import layout as compat_layout
 from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
@@ -79,7 +78,7 @@ def layout(spec: dict[str, Any] | None = None, sls: str = "") -> dict[str, Any]:
         cluster = _cluster_of_node(spec)
     except KvmhaError:
         cluster = None
-    return compat_layout.of_node(cluster) | node_layout(cluster, sls, __opts__, __pillar__)
+    return node_layout(cluster, sls, __opts__, __pillar__)
 
 
 @user_errors

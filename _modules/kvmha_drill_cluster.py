@@ -2,8 +2,6 @@
 
 from typing import Any
 
-from kvmha.compat import kvmha_drill_cluster
-from kvmha.compat.adapters import adapters
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import disruptive, user_errors
 from kvmha.operations.drills import system_orders
@@ -27,6 +25,3 @@ def enable_fencing() -> dict[str, Any]:
     """
     system_orders.enable_fencing(Minion())
     return {"fencing": True}
-
-
-globals().update(adapters(globals(), kvmha_drill_cluster))

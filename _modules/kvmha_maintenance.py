@@ -6,8 +6,6 @@
 
 from typing import Any
 
-from kvmha.compat import kvmha_maintenance
-from kvmha.compat.adapters import adapters
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
@@ -45,6 +43,3 @@ def forget_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
     plan = removal.plan_forget(runner, cluster)
     plan.carry_out(expect, lambda: removal.forget(runner, cluster))
     return removal.as_done(runner, plan).to_dict()
-
-
-globals().update(adapters(globals(), kvmha_maintenance))

@@ -5,8 +5,6 @@ These functions do not run on nodes. For interactive use, see the ``kvmha`` runn
 
 from typing import Any
 
-from kvmha.compat.functions import former_functions
-from kvmha.compat.layout import of_master
 from kvmha.core.errors import KvmhaError
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.master import Master
@@ -15,7 +13,6 @@ from kvmha.operations.cluster.status import on_master as status
 from kvmha.operations.deployment import sls
 from kvmha.stack.pillar import load_own
 
-__virtualname__ = "kvmha_master"
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals(), master_only=True)
@@ -23,10 +20,10 @@ __virtual__ = virtual(globals(), master_only=True)
 
 @user_errors
 def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the orchestration's ``states``, and the cluster's minion IDs and features.
+    """Return the orchestration's ``states``, and the IDs of the cluster's ``minions``.
 
-    ``valid`` is False if ``spec`` has errors; the state ``spec_valid`` reports them. Changes
-    nothing.
+    ``failover`` is ``validate.failover``. ``valid`` is False if ``spec`` has errors; the state
+    ``spec_valid`` reports them. Changes nothing.
 
     CLI Example:
 
@@ -37,12 +34,13 @@ def layout(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     try:
         cluster = load_own(Master(__opts__, __pillar__).pillar, spec)
     except KvmhaError:
-        return {"minions": [], "failover": False, "states": {}} | of_master(None)
+        return {"valid": False, "minions": [], "failover": False, "states": {}}
     return {
+        "valid": True,
         "minions": [node.minion_id for node in cluster.nodes],
         "failover": cluster.validate.failover,
         "states": sls.orchestration(cluster, __pillar__.get("kvmha_allow")),
-    } | of_master(cluster)
+    }
 
 
 @user_errors
@@ -64,6 +62,3 @@ def observe(
         salt-run salt.cmd kvmha_master.observe with_pillar=True light=True
     """
     return status.observe(Master(__opts__, __pillar__), spec, silent, light, drift)
-
-
-globals().update(former_functions(globals()))

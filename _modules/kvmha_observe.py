@@ -7,8 +7,6 @@ from collections.abc import Callable
 from typing import Any
 
 from kvmha import __version__
-from kvmha.compat import kvmha_observe
-from kvmha.compat.adapters import adapters
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
@@ -188,16 +186,5 @@ def explain(
     ).as_data()
 
 
-def _catch_error(call: Callable[[], Any]) -> Any:
-    try:
-        return call()
-    except Exception as error:
-        # What is missing is told in words; the rest must not end because a daemon is away.
-        return {"error": str(error)}
-
-
 def _platform() -> platforms.Platform:
     return platforms.for_grains(__grains__)
-
-
-globals().update(adapters(globals(), kvmha_observe))

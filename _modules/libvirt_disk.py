@@ -1,11 +1,9 @@
-"""Grow, move and delete the disks of existing VMs."""
+"""Grow and move the disks of existing VMs."""
 
 from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.compat import libvirt_disk
-from kvmha.compat.adapters import adapters
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
@@ -133,6 +131,3 @@ def _plan(spec: dict[str, Any] | None) -> Plan:
         node = cluster.name_of_minion(__opts__["id"])
         disks.append(relocation_plan.plan(NodeContext(Runner(), cluster, node)))
     return Plan.joined([firmware.plan(cluster), *disks, seeds.plan(cluster)])
-
-
-globals().update(adapters(globals(), libvirt_disk))

@@ -8,8 +8,6 @@ import logging
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.compat import libvirt_migration
-from kvmha.compat.adapters import adapters
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
@@ -137,6 +135,3 @@ def _read_mine(cluster: ClusterSpec) -> dict[str, Any]:
 
 def _setup(cluster: ClusterSpec) -> Setup:
     return Setup(Runner(), cluster, cluster.name_of_minion(__opts__["id"]))
-
-
-globals().update(adapters(globals(), libvirt_migration))

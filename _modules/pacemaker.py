@@ -11,7 +11,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.compat.arguments import confirm_may_be_second
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
@@ -322,7 +321,6 @@ def verify(cib_file: str | None = None) -> list[str]:
     return pacemaker.verify(Runner(), own_path(__opts__, cib_file))
 
 
-@confirm_may_be_second
 @user_errors
 @disruptive("cuts the power of {node}: everything running on it is killed", hits="node")
 def fence(node: str, timeout: int = 300) -> float:

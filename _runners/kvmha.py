@@ -57,16 +57,18 @@ def deploy(
         salt-run kvmha.deploy test=True --out=json
         salt-run kvmha.deploy allow='{resource_restart: [db1]}'
     """
-    from kvmha.compat.on_master import as_report, plan_with_places
     from kvmha.operations.deployment import report as deployment_report
 
     began = time.monotonic()
     if test and is_for_people(__opts__, "deploy"):
         return _plan("deploy", pillar, minion, allow, details)
+    versions = {"salt": salt_version, "kvmha": kvmha.__version__}
     if test:
-        answer = answer_of(__opts__, plan_with_places, pillar, minion, allow=allow)
-        report = as_report(answer, time.monotonic() - began, salt_version)
-        return exit_status(__context__, report["result"]) | report
+        from kvmha.operations.deployment.system_plan import with_vm_hosts
+
+        answer = answer_of(__opts__, with_vm_hosts, pillar, minion, allow=allow)
+        report = deployment_report.of_preview(answer, seconds=time.monotonic() - began)
+        return exit_status(__context__, report["result"]) | report | {"versions": versions}
     if attendant.current().can_be_asked:
         from kvmha.operations.deployment.system_question import ask
 
@@ -83,7 +85,6 @@ def deploy(
     status = exit_status(__context__, report["result"])
     if _is_printed("deploy"):
         return status
-    versions = {"salt": salt_version, "kvmha": kvmha.__version__}
     return status | report | {"test": False, "versions": versions}
 
 

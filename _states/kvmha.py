@@ -7,7 +7,6 @@
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.compat.on_master import former_states
 from kvmha.core.converge import checked
 from kvmha.jobs import health
 from kvmha.jobs.gates import wait_for_gate
@@ -397,9 +396,6 @@ def recorded(name: str) -> dict[str, Any]:
             - order: last
     """
     return end_record(name, globals().get("__running__", {}))
-
-
-globals().update(former_states(globals()))
 
 
 def _converged(name: str, noun: str, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:

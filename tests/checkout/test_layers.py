@@ -34,7 +34,7 @@ DECIDING = """
 ROLES = {"desired", "format", "validate"}
 # Further decisions. All that a decision imports is one too.
 DECISIONS = """
-    compat/arguments compat/layout compat/offers unattended/watcher/movements
+    unattended/watcher/movements
     stack/corosync/export stack/corosync/misplaced stack/host_health/verdict
     stack/notifications/state stack/storage/multipath/renames
     stack/resources/transition/outcome stack/resources/transition/steering
@@ -160,7 +160,7 @@ def test_decisions_do_no_io():
 
 def test_only_folders_of_decisions_use_the_prefix_system():
     deciding = {folder for pattern in DECIDING for folder in LIBRARY.glob(pattern)}
-    released = {LIBRARY / "notifications", *LIBRARY.glob("compat/former/*")}
+    released = set(LIBRARY.glob("compat/former/*"))
     marked = {path.parent for path in LIBRARY.rglob("system*.py")}
     assert marked - released <= deciding
 

@@ -1,6 +1,6 @@
-"""A master and three nodes of any release in one process, which reaches nothing outside itself.
+"""A master and three nodes in one process, which reaches nothing outside itself.
 
-The release's own modules, states and runners run in Salt's loader. Salt's transport is replaced by
+A tree's modules, states and runners run in Salt's loader. Salt's transport is replaced by
 calls between them, and each program by an output that was recorded from it.
 """
 
@@ -22,6 +22,9 @@ import salt.client
 import salt.config
 import salt.loader
 from salt.exceptions import SaltException
+
+from kvmha.jobs.salt_adapter import signed_client
+from kvmha.jobs.salt_adapter.master import Master
 
 CASES = Path(__file__).parents[1] / "cases"
 MASTER = "master"
@@ -105,13 +108,10 @@ class Site:
             "test": False,
             "user": "",
         }
-        salt.client.get_local_client = lambda *_: nullcontext(self._client())
         self.of_salt = {
             "cache.grains": lambda *_, **__: {},
             "pkg.list_pkgs": dict,
             "pkg.version": lambda *_, **__: "",
-            "salt.cmd": self._salt_cmd,
-            "saltutil.cmd": lambda minions, name, kwarg, **_: self._replies(minions, name, kwarg),
             "saltutil.is_running": lambda _: [],
             "saltutil.refresh_pillar": lambda **_: True,
             "state.orchestrate": self._orchestrate,
@@ -138,18 +138,14 @@ class Site:
         return loader
 
     def _connect(self):
-        """Replace the client and the pillar compiler of releases that have their own."""
+        """Replace the master's client and its pillar compiler."""
         opts = self.states.opts
+        signed_client.start = lambda _, *call: self._job(self._replies(*call[:3]))
+        signed_client.sync = lambda *_, **__: None
+        Master.load = classmethod(lambda cls, *_, **__: cls(opts, self.pillar))
         for name, module in list(sys.modules.items()):
-            if re.fullmatch(r"kvmha\..*\.signed_client", name):
-                module.cmd = lambda _, *call, **__: self._replies(*call)
-                module.publish = lambda _, *call: iter([self._replies(*call)])
-                module.start = lambda _, *call: self._job(self._replies(*call[:3]))
-                module.sync = lambda *_, **__: None
             if name.startswith("kvmha.") and hasattr(module, "without_libvirt"):
                 module.without_libvirt = tuple  # the QEMU of another test would change the plan
-            if name.startswith("kvmha.") and hasattr(module, "Master"):
-                module.Master.load = classmethod(lambda cls, *_, **__: cls(opts, self.pillar))
 
     def _job(self, replies):
         return nullcontext(SimpleNamespace(minions=[*replies], poll=lambda: replies, inquire=list))
@@ -166,28 +162,12 @@ class Site:
         except SaltException as error:
             return json.dumps({"ret": f"ERROR: {error}", "retcode": 1})
 
-    def _client(self):
-        events = []
-
-        def run_job(minions, name, kwarg, **_):
-            for minion, reply in self._replies(minions, name, kwarg).items():
-                events.append({"data": {"id": minion, "return": reply["ret"], **reply}})
-            return {"jid": "1", "minions": minions}
-
-        bus = SimpleNamespace(get_event=lambda **_: events.pop())
-        return SimpleNamespace(run_job=run_job, event=bus)
-
-    def _salt_cmd(self, name, /, **kwargs):
-        del kwargs["with_pillar"]
-        return self.modules[MASTER][name](**kwargs)
-
     def _orchestrate(self, _sls, **_):
         """Run the first stage of a deployment, which refuses these hosts."""
-        check = "planned" if "kvmha.planned" in self.states else "nodes_ready"
         results = {}
         for name, state, arguments in (
             ("Stage: plan", "stage", {}),
-            ("Hosts", check, {"spec": self.pillar["kvmha"]}),
+            ("Hosts", "planned", {"spec": self.pillar["kvmha"]}),
         ):
             result = self.states[f"kvmha.{state}"](name, **arguments) | {"__id__": name}
             results[f"kvmha_|-{name}_|-{name}_|-{state}"] = result | {"__run_num__": len(results)}

@@ -1,4 +1,4 @@
-"""Print what a tree of kvmha offers to programs, one promise on each line.
+"""Print the names and keys that a tree of kvmha offers to programs, one on each line.
 
     python tests/compat/record.py TREE > tests/compat/releases/NAME.txt
 
@@ -59,8 +59,6 @@ def answers(site, calls):
     for place, loader in (places | {"runner": site.runners}).items():
         for call, arguments in calls[place].items():
             name, label = call.split()[0], f"{place} {call}"
-            if name not in loader:
-                continue
             try:
                 function, by_name = loader[name], isinstance(arguments, dict)
                 answer = function(**arguments) if by_name else function(*arguments)
@@ -120,7 +118,7 @@ def pillar_keys(schema, node, path="", entered=()):
 
 
 def main():
-    """Do what the module says."""
+    """Print the list for the tree that the first argument names."""
     tree = Path(sys.argv[1]).resolve()
     sys.path[:1] = [str(tree / "_utils"), str(HERE.parents[1])]
     from tests.compat import offline  # noqa: PLC0415

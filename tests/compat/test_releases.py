@@ -1,4 +1,4 @@
-"""All that a release offered is still offered: its list in ``releases/`` against this tree's."""
+"""This tree offers all that the manual of the last release shows: the list in ``releases/``."""
 
 from __future__ import annotations
 
@@ -13,21 +13,6 @@ import kvmha
 from tests.conftest import ROOT
 
 HERE = Path(__file__).parent
-RELEASES = sorted(path.stem for path in HERE.glob("releases/*.txt"))
-# What 6571236 offered and 71ad376a, which is promised too, changed.
-CHANGED = {
-    "6571236": (
-        # Who may call kvmha_view.* is only to look.
-        r"(argument|position) module kvmha_view\.(drill|proof_write) .*",
-        # A fault needs confirm, which comes first.
-        r"position module kvmha_fault\.inject (test|spec) \d",
-        # A signature shows one order. Both work: see test_adapters.py.
-        r"position module pacemaker\.fence (confirm|timeout) \d",
-        r"position module kvmha_adopt\.place (spec|vm) \d",
-        # A message has one code, and that is CRYPTO_WITHOUT_KNET.
-        r"code input CRYPTO_WITH_UDPU",
-    )
-}
 
 
 @pytest.fixture(scope="module")
@@ -59,16 +44,13 @@ def broken(promised: set[str], offered: set[str]) -> list[str]:
     return sorted([*(line for line in promised if not is_kept(line)), *newly_required])
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_release_is_still_offered(release, offered):
-    lost = broken(set((HERE / f"releases/{release}.txt").read_text().splitlines()), offered)
-    changed = CHANGED.get(release, ())
-    assert [line for line in lost if not any(re.fullmatch(it, line) for it in changed)] == []
-    assert [it for it in changed if not any(re.fullmatch(it, line) for line in lost)] == []
+def test_the_last_release_is_still_offered(offered):
+    promised = (HERE / f"releases/{kvmha.__version__}.txt").read_text().splitlines()
+    assert broken(set(promised), offered) == []
 
 
-def test_this_version_is_recorded():
-    assert kvmha.__version__ in RELEASES
+def test_only_this_version_is_recorded():
+    assert [path.stem for path in HERE.glob("releases/*")] == [kvmha.__version__]
 
 
 @pytest.mark.parametrize(

@@ -19,6 +19,8 @@ from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.salt_adapter import signed_client
 from kvmha.operations.vm.adoption import on_master as adoption
+from kvmha.operations.vm.deletion.on_node import delete_files, plan_deletion
+from kvmha.stack.node_calls import request, result
 from kvmha.stack.pillar import load
 from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain import format as domain_format
@@ -164,9 +166,11 @@ def test_a_new_vm_keeps_both_over_a_restart_and_a_stand_in_for_a_fencing(guest):
     vm.stores("three")  # as other users than on the first host
     vm.second.act("stop", "new1")
 
-    vm.spec = vm.spec | {"vms": []}
-    shown = vm.call("libvirt_disk.delete_plan", vm="new1")
-    vm.call("libvirt_disk.delete_apply", vm="new1", expect=shown.digest)
+    minion = vm.cluster.minions["ha-host1"]  # its own pillar does not list new1
+    entry, call = request(plan_deletion, "new1")
+    shown = result(plan_deletion, minion[entry](**call))
+    entry, call = request(delete_files, "new1", shown.digest)
+    minion[entry](**call, confirm="alpha")
     assert vm.second.run(f"ls {vm.folder} || true") == ""
 
 

@@ -114,7 +114,8 @@ def test_no_host_starts_with_a_key_that_the_others_do_not_use(story: Story) -> N
     node.run("sed -i s/^SBD_DELAY_START=.*/SBD_DELAY_START=1/ /etc/default/sbd")
     assert "SBD_DELAY_START" in run(story, f"{command} end=True")
     node.run("sha256sum --check", text=key)
-    story.lab.master.run("salt 'ha-host[12]' kvmha_cluster_wide.key write confirm=alpha")
+    write_key = "operations.cluster.key_rotation.on_node.write_key"
+    story.lab.master.run(f"salt 'ha-host[12]' kvmha_job.act {write_key} confirm=alpha")
     for refused in ("status", command):
         assert "the key rotation is unfinished" in run(story, refused, 1)
     run(story, "rotate_key live=True confirm=alpha")
@@ -131,7 +132,8 @@ def test_a_host_whose_watchdog_cannot_be_stopped_stays_in_service(story: Story) 
     booted = boots(story)
     for refused in (command, "stop confirm=alpha"):
         assert "(softdog) is set to nowayout" in run(story, refused, 1)
-    held = node.run("salt-call kvmha_maintenance.hold confirm=alpha 2>&1", check=False)
+    hold = "operations.host.maintenance.on_node.hold"
+    held = node.run(f"salt-call kvmha_job.act {hold} confirm=alpha 2>&1", check=False)
     assert held.returncode and "(softdog) is set to nowayout" in held.stdout
     assert ": healthy " in run(story, "status silent=20") and boots(story) == booted
     node.run("grep softdog.nowayout=0 /proc/cmdline")  # the manual's remedy lacks only the reboot

@@ -67,7 +67,7 @@ def ask(tmp_path: Path, path: str = "", **opts) -> dict:
     return json.loads(done.stdout.partition("FOUND")[2])
 
 
-OF_THE_MASTER = {"kvmha_drill", "kvmha_master", "kvmha_migration", "kvmha_status", "kvmha_watch"}
+OF_THE_MASTER = {"kvmha_master"}
 
 
 def names(folder: str) -> set[str]:

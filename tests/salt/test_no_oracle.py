@@ -14,6 +14,9 @@ import salt.loader
 from salt.exceptions import CommandExecutionError
 
 from kvmha.core.runner import Runner
+from kvmha.operations.cluster.adoption.differences import differences
+from kvmha.operations.vm.adoption.steps import take
+from kvmha.stack.node_calls import request
 from kvmha.stack.pacemaker.cib import document as cib_documents
 
 SECRET, WRONG = "tr0ub4dor", "hunter2xy"
@@ -30,7 +33,7 @@ def ask(make_opts, example, changed):
     opts["__cli"] = "salt-minion"
     loaded = salt.loader.minion_mods(opts, context={})
 
-    def call(name, *given, **more):
+    def call(name, /, *given, **more):
         try:
             return json.dumps(loaded[name](*given, **more))
         except CommandExecutionError as error:
@@ -107,14 +110,21 @@ def test_a_document_of_his_own_tries_no_password(ask, example, changed):
         assert SECRET not in document_of_his_own
 
 
-@pytest.mark.parametrize("name", ["kvmha_adopt.write_xml", "kvmha_adopt.add_resource"])
-def test_no_vm_is_adopted_with_a_file_of_its_host(ask, name):
+@pytest.mark.parametrize("step", ["xml", "resource"])
+def test_no_vm_is_adopted_with_a_file_of_its_host(ask, step):
     item = {"name": "web9", "memory": "1GiB", "disks": [{"source": "/etc/shadow"}]}
-    answer = ask(name, vm="web9", item=item, confirm="web9", test=False)
+    entry, call = request(take, "web9", item, [step], live=False)
+    answer = ask(entry, **call, confirm="alpha", test=False)
     assert (
         "/etc/shadow: an adopted VM cannot have files in this location (hint: add the file"
         in answer
     )
+
+
+def test_the_document_of_a_clusters_adoption_names_no_file(ask, example, changed, tmp_path):
+    spec = changed(example("lab"), {"storage.filesystems[0].mount": str(tmp_path)})
+    entry, call = request(differences, spec)
+    assert "only in local calls" in ask(entry, **call)
 
 
 def test_a_password_in_the_minions_own_pillar_is_planned(make_opts, example):
@@ -124,7 +134,7 @@ def test_a_password_in_the_minions_own_pillar_is_planned(make_opts, example):
     document["fencing"] = document["fencing"] | {"devices": [board]}
     opts = make_opts("ha-host1", {"kvmha": document})
     opts["__cli"] = "salt-minion"
-    plan = salt.loader.minion_mods(opts, context={})["kvmha_adopt.other_changes"]("web9")
+    plan = salt.loader.minion_mods(opts, context={})["pacemaker.plan"]()
     assert [change for change in plan["changes"] if "board1" in change["address"]]
 
 

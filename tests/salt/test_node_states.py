@@ -14,6 +14,7 @@ import salt.loader
 
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.plan import Plan
+from kvmha.operations.deployment.system_failover_node import fence_and_measure
 from kvmha.operations.deployment.system_node_plan import survey
 from kvmha.stack import node_calls
 from kvmha.stack.host import host, kernel, packages
@@ -129,13 +130,7 @@ def test_installed_packages_wait_for_the_reboot_into_their_kernel(
 
 def test_layout_tells_the_first_node(pillar, modules):
     first = modules("ha-host1", pillar)["kvmha.layout"](pillar["kvmha"])
-    filesystems = [{"name": "vmstore", "maker": "ocfs2"}]
-    assert first == {
-        "held": False, "lvm_conf": False, "states": {},
-        "valid": True, "first": True, "filesystems": filesystems, "ocfs2": "pcmk", "vms": ["web1"],
-        "former_vms": [], "volume_groups": [], "volumes": [], "former_volumes": [],
-        "lockspace": "", "san": False, "awaited": [], "libvirt": [], "settle": 600, "moves": "",
-    }  # fmt: skip
+    assert first == {"valid": True, "first": True, "held": False, "awaited": [], "states": {}}
     assert modules("ha-host2", pillar)["kvmha.layout"](pillar["kvmha"])["first"] is False
 
 
@@ -179,9 +174,9 @@ def test_a_new_cluster_waits_for_all_nodes_and_one_in_use_for_none(
 
 
 def test_node_does_not_fence_itself(pillar, modules):
-    fence = modules("ha-host1", pillar, test=False)["kvmha_drill_cluster.prove_failover"]
+    entry, request = node_calls.request(fence_and_measure, "web1", "ha-host1")
     with pytest.raises(Exception, match="cannot fence itself"):
-        fence(pillar["kvmha"], "web1", "ha-host1", confirm="ha-host1")
+        modules("ha-host1", pillar, test=False)[entry](**request, confirm="alpha")
 
 
 # --- on the master -----------------------------------------------------------------------------

@@ -80,8 +80,6 @@ class Function:
     @property
     def words(self) -> list[str]:
         """The arguments of the first call that the docstring shows."""
-        if short := re.search(r"Example: ``(.+)``", self.doc):  # of an adapter
-            return shlex.split(short[1])[1:]
         for line in self.doc.partition("CLI Example:")[2].splitlines():
             words = shlex.split(line, comments=True)
             name = self.name.removeprefix(RUNNER)
@@ -103,21 +101,15 @@ class Function:
 
 @cache
 def functions() -> tuple[Function, ...]:
-    """Return all public functions of execution modules and runners, with the adapters."""
+    """Return all public functions of execution modules and runners."""
     listed = []
-    adapters = [
-        it
-        for path in ROOT.glob("_modules/*.py")
-        for it in ROOT.glob(f"_utils/kvmha/compat/{path.name}")
-    ]
-    for path in sorted([*ROOT.glob("_modules/*.py"), *ROOT.glob("_runners/*.py"), *adapters]):
+    for path in sorted([*ROOT.glob("_modules/*.py"), *ROOT.glob("_runners/*.py")]):
         is_runner = path.parent.name == "_runners"
         module = f"{RUNNER}kvmha" if is_runner else path.stem
         for node in ast.parse(path.read_text(encoding="utf-8")).body:
             if isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
                 arguments = tuple(a.arg for a in [*node.args.args, *node.args.kwonlyargs])
                 arguments += (f"*{node.args.vararg.arg}",) if node.args.vararg else ()
-                arguments = arguments[1:] if path in adapters else arguments
                 decorated = any("disrupt" in ast.unparse(d) for d in node.decorator_list)
                 doc = ast.get_docstring(node) or ""
                 listed.append(Function(f"{module}.{node.name}", doc, arguments, decorated))
@@ -270,11 +262,5 @@ def test_who_asks_says_what_would_happen_and_how_to_confirm(tried):
 def test_what_is_confirmed_is_tried(tried):
     """Else the tests above would hold for functions that do nothing at all."""
     trying = {record["function"]: record["programs"] for record in tried if record["programs"]}
-    assert trying["kvmha_drill_cluster.prove_failover"] == [
-        "stonith_admin --reboot ha-host2 --timeout 300"
-    ]
-    assert {
-        "pacemaker.fence",
-        "kvmha_drill_cluster.stop_all",
-        "kvmha_adopt.undefine",
-    } <= trying.keys()
+    assert trying["pacemaker.fence"] == ["stonith_admin --reboot ha-host2 --timeout 300"]
+    assert "kvmha_drill_cluster.enable_fencing" in trying

@@ -14,8 +14,10 @@ from unittest.mock import patch
 from kvmha.core import files
 from kvmha.core.limits import Limit
 from kvmha.core.plan import Plan
+from kvmha.core.runner import Runner
 from kvmha.jobs import cluster_cib
 from kvmha.stack.host import host
+from kvmha.stack.node_calls import Minion, NodeContext
 
 if TYPE_CHECKING:
     from tests.simulated.simulated_node import Node
@@ -49,6 +51,12 @@ def call(node: Node, function: str, *args: Any, folder: str = "_modules", **kwar
         __grains__=_GRAINS,
     )
     return getattr(module, name)(*args, **kwargs)
+
+
+def context(node: Node) -> NodeContext:
+    """Return the first argument of a node function on ``node``."""
+    minion = Minion(Runner(), {"id": node.host.name}, node.pillar, _GRAINS)
+    return NodeContext(minion.runner, node.spec, node.host.name, minion=minion)
 
 
 def _of_pacemaker(node: Node, function: str, *args: Any, **kwargs: Any) -> Any:

@@ -198,15 +198,12 @@ class Node:
     def libvirt_migration__identity(self, **_: Any) -> Answer:
         return ssh_identity(self.host.name)
 
-    def kvmha_maintenance__activity(self) -> Answer:
-        return {"boot": f"boot {self.host.boots}", "busy": []}
-
     def migration__identity(self) -> Answer:
         return ssh_identity(self.host.name)
 
     def migration__offer(self, question: Answer) -> Offer:
-        facts, here = recorded("libvirt_migration.facts"), self.host.domains
-        domains = recorded("libvirt_migration.running")["domains"]
+        facts, here = recorded("offer"), self.host.domains
+        domains = recorded("running_domains")["domains"]
         views, domains = dict(facts["vms"]), domains | {ACCEPTANCE_VM: domains["db1"]}
         if ACCEPTANCE_VM in (*question["live"], *(vm.name for vm in self.spec.vms)):  # like db1
             views[ACCEPTANCE_VM] = views["db1"]

@@ -14,6 +14,8 @@ import yaml
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs import lock
+from kvmha.operations.vm.adoption import local_domain
+from kvmha.operations.vm.adoption import steps as adoption_steps
 from kvmha.operations.vm.rename import on_node as renames
 from kvmha.stack.migration.offers import Fit, Offer
 from kvmha.stack.node_calls import NodeContext
@@ -183,13 +185,13 @@ class NodeWithVms(Node):
                 self.cluster.files.append(_xml_path(vm))
             elif step == "resource":
                 with real_modules.shared_storage(self):
-                    real_modules.call(self, "kvmha_adopt.add_resource", vm, confirm=vm, **kwargs)
+                    adoption_steps.add_resource(real_modules.context(self), vm, **kwargs)
                 self.cluster.probe(vm)
                 self.cluster.react()
             elif step == "definition":
                 self.host.defined.remove(vm)
             elif step == "managed":
-                real_modules.call(self, "kvmha_adopt.manage_resource", vm, confirm=vm)
+                local_domain.manage(Runner(), f"vm-{vm}")
         return []
 
 

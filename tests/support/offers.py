@@ -11,7 +11,7 @@ from kvmha.stack.vms.libvirt.desired_migration import TlsTrust
 
 
 def offer_of(facts: dict[str, Any]) -> Offer:
-    """Read the keys of ``libvirt_migration.facts``, with the ``domains`` that run on the node."""
+    """Read a node's flat ``facts``, which include the ``domains`` that run on it."""
     views = facts["vms"]
     return Offer(
         facts["memory"],

@@ -1,1 +1,1 @@
-"""Adapters for programs and files of earlier releases. They stay; tests/compat checks them."""
+"""The module names by which the units of earlier releases start their programs."""

@@ -36,14 +36,7 @@ if typing.TYPE_CHECKING:
 F = TypeVar("F", bound=Callable[..., Any])
 SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
 _ENTRIES: dict[Callable[..., Any], str] = {}  # the function of kvmha_job that may call each
-AT_WORK = (
-    "state.",
-    "kvmha_adopt.",
-    "kvmha_job.act",
-    "kvmha_maintenance.",
-    "kvmha_cluster_wide.",
-    "kvmha_backup.restore",
-)
+AT_WORK = ("state.", "kvmha_job.act", "kvmha_maintenance.")
 
 
 @immutable
@@ -259,5 +252,4 @@ def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
     They go on when the run on the master is killed.
     """
     names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
-    names -= {"kvmha_maintenance.activity"}
     return sorted(name for name in names if name.startswith(AT_WORK))

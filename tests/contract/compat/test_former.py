@@ -1,45 +1,19 @@
-"""A host has today's library, and still the units or a running task of release 1.1."""
+"""A host has today's library, and still the units of release 1.1."""
 
 from __future__ import annotations
 
-import shutil
 import subprocess
 import sys
-import time
 
 import pytest
 
 from kvmha.core import files, records
 from kvmha.core.wait import eventually
 from kvmha.model.notifications import Notifications
-from kvmha.stack.history.query import Query
 from kvmha.stack.host import desired_runtime, library
-from kvmha.stack.notifications import node_history
 from kvmha.stack.notifications.desired import SETTINGS, Settings
 from kvmha.stack.notifications.state_file import STATE
 from tests.conftest import ROOT
-
-RELEASE = "984f7f85"
-SNAPSHOT_TASK = """
-import sys
-from kvmha.calls.system_node_calls import Minion, _act
-from kvmha.core.errors import KvmhaError
-from kvmha.operations.vm_snapshot import system_node
-from kvmha.vms.tasks import system as tasks
-
-def work():
-    with tasks.running(sys.argv[1], "merge", "ha-host1", print) as task:
-        print("begun", flush=True)
-        outcome = input()
-        task.check()
-        if outcome == "fail":
-            raise KvmhaError("the disk is full")
-
-try:
-    _act(Minion(), work)
-except KvmhaError as error:
-    sys.exit(str(error))
-"""
 
 
 @pytest.fixture(params=["the runtime of 1.1", "Salt's cache, as in 1.0"])
@@ -83,24 +57,3 @@ def test_the_released_unit_starts_the_watcher(python_m, tmp_path):
             eventually(missing, timeout=120)
         finally:
             process.kill()
-
-
-@pytest.mark.parametrize("outcome", ["succeed", "fail"])
-def test_a_task_of_the_release_ends_and_reports_after_its_library_was_replaced(tmp_path, outcome):
-    cache, root = tmp_path / "utils", tmp_path / "root"
-    subprocess.check_call(["git", "-C", ROOT, "archive", "-o", f"{cache}.tar", f"{RELEASE}:_utils"])
-    shutil.unpack_archive(f"{cache}.tar", cache)
-    set_up_watcher(root)
-    files.make_folder(folder := tmp_path / "vmstore/web1")
-    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-    argv = [sys.executable, "-c", SNAPSHOT_TASK, folder]
-    with subprocess.Popen(argv, cwd=cache, text=True, **pipes) as task:
-        assert task.stdout.readline() == "begun\n", task.stderr.read()
-        shutil.rmtree(cache / "kvmha")
-        shutil.copytree(ROOT / "_utils/kvmha", cache / "kvmha")
-        outbox = cache / "kvmha/stack/notifications/outbox.py"
-        outbox.write_text(outbox.read_text().replace('ROOT = Path("/")', f'ROOT = Path("{root}")'))
-        _, errors = task.communicate(outcome)
-    told = [it.text for it in node_history.read(Query.parse([], "1d", "", time.time()), root)]
-    failed = ("the disk is full\n", ["The merge of web1 has failed: the disk is full"])
-    assert (errors, told) == (failed if outcome == "fail" else ("", []))

@@ -381,7 +381,7 @@ def _with_arguments(
 
 
 def _globals(function: Callable[..., Any]) -> Mapping[str, Any]:
-    """Return the globals of its Salt module; those of a decorator or an adapter are others."""
+    """Return the globals of its Salt module; those of a decorator are others."""
     salt: Mapping[str, Any] = getattr(function, "module_globals", function.__globals__)
     return salt
 

@@ -35,6 +35,22 @@ def is_skipped(state: Mapping[str, Any]) -> bool:
     return str(state.get("comment", "")).startswith(_SKIPPED)
 
 
+def of_preview(plan: Mapping[str, Any], *, seconds: float) -> dict[str, Any]:
+    """Return ``plan``, or the ``problems`` in its place, with the keys of a report."""
+    return {
+        "result": False,
+        "test": True,
+        "seconds": round(seconds, 1),
+        "stages": [{"name": "plan", "seconds": round(seconds, 1)}],
+        "changes": 0,
+        "changed": [],
+        "failover": None,
+        "vms": "",
+        "failures": [*plan["problems"], *plan.get("refused", ())],
+        **plan,
+    }
+
+
 def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
     """Return a report of the state results of an orchestration.
 

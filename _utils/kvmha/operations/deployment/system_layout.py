@@ -1,4 +1,4 @@
-"""What a node renders its SLS files with: the table of steps, and its own situation."""
+"""The data for rendering a node's SLS files: the table of steps, and the node's situation."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def node_layout(
 ) -> dict[str, Any]:
     """Return ``kvmha.layout`` for the SLS ``name``; ``spec`` is None if the pillar is invalid."""
     if spec is None:
-        own = {"first": False, "held": False, "awaited": []}
+        own = {"valid": False, "first": False, "held": False, "awaited": []}
         return own | {"states": sls.of_invalid_pillar(name) if name else {}}
     own_name, planned = spec.name_of_minion(opts["id"]), pillar.get(PLANNED, {})
     awaited = host.disks_awaited(spec) if opts.get("test") else []
@@ -32,7 +32,8 @@ def node_layout(
         awaits_disks=bool(awaited),
         due=planned.get("due"),
     )
-    own = {"first": spec.nodes[0].name == own_name, "held": node.is_held, "awaited": awaited}
+    is_first = spec.nodes[0].name == own_name
+    own = {"valid": True, "first": is_first, "held": node.is_held, "awaited": awaited}
     return own | {"states": sls.of_node(spec, node, name) if name else {}}
 
 

@@ -15,13 +15,14 @@ from kvmha.core.memo import once, one_look
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.jobs.salt_adapter.modules import is_refusal
+from kvmha.jobs.salt_adapter.modules import guard, is_refusal
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.observing.facts.aspects import USUAL, known
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.readers import host
 from kvmha.observing.readers.on_node import observe
+from kvmha.operations.cluster.cluster_wide.on_node import plan_changes
 from kvmha.operations.deployment import cluster_plan, cluster_wide
 from kvmha.operations.deployment.survey import Answer, answer_of
 from kvmha.stack.corosync import corosync
@@ -88,7 +89,9 @@ def _report(
     facts, busy = host_facts(here.runner, cluster, platform, here.minion.opts["id"]), at_work(salt)
     observed = observe(here, USUAL, planned=True)
     is_able, is_first = seen_by(cluster, observed) == here.node, only is None
-    together = _or_error(lambda: salt["kvmha_cluster_wide.plan"](document)) if is_first else {}
+    of_salt = {"__opts__": here.minion.opts, "__pillar__": here.minion.pillar}
+    guarded = guard(lambda: plan_changes(here).to_dict(), of_salt, changes=False)
+    together = _or_error(guarded) if is_first else {}
     gone = missing_disks(cluster, facts) | cluster_wide.disks(together)
     frozen = cluster_plan.frozen(cluster, observed)
     layers = [] if frozen else growth_layers.observe(here.runner, cluster, foreseen=True)

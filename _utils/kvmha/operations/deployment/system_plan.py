@@ -14,6 +14,7 @@ from kvmha.core.memo import seldom_collected
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.jobs import absence, attendant, excuses, incidents, lock, silence
+from kvmha.jobs.health import latest
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
@@ -191,6 +192,16 @@ def plan(
         health=[*broken, *(_health(cluster, seen, names) if is_up else ())],
         cluster=cluster,
     )
+
+
+def with_vm_hosts(
+    master: Master, spec: dict[str, Any] | None = None, allow: str | dict[str, Any] | None = None
+) -> dict[str, Any]:
+    """Return ``plan``; if the cluster is healthy, the key ``vms`` says where each VM runs."""
+    data = plan(master, spec, allow)
+    places = {} if data["problems"] or data["health"] else latest(master, spec).places
+    sentences = (f"{vm} runs on {', '.join(hosts)}" for vm, hosts in places.items())
+    return data | {"vms": "; ".join(sentences)}
 
 
 def _failing_restarts(job: Job, todo: Plan, parts: Mapping[str, Part]) -> list[Problem]:

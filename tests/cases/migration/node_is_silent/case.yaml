@@ -3,4 +3,4 @@ changed: {}
 facts:
   ha-host2: null
   ha-host3:
-    error: '''libvirt_migration.facts'' is not available.'
+    error: '''kvmha_job.look'' is not available.'

@@ -7,7 +7,6 @@ import subprocess
 import pytest
 import yaml
 
-from kvmha.compat.readiness import answer
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
@@ -16,6 +15,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.readers.on_node import observe
 from kvmha.operations.drills.preflight import hazards
 from kvmha.stack.corosync import corosync
+from kvmha.stack.fencing import fencer
 from kvmha.stack.node_calls import Minion, NodeContext
 from kvmha.stack.pillar import load
 from tests.support import planted
@@ -94,7 +94,7 @@ def test_what_runs_is_judged_not_what_is_written(node, example, tmp_path, monkey
     # Nothing is configured there: neither fencing nor its disk.
     assert "stonith-timeout is unset" in problems
     assert "SBD disk /dev/disk/by-id/scsi-lab-sbd" in problems
-    assert "no device can fence ha-host3" in answer(here(node(), spec))["fencing"]
+    assert "no device can fence ha-host3" in fencer.answers(node(), ["ha-host3"])["problems"]
 
 
 def test_passwords_stay_on_the_node(node, example):
@@ -107,10 +107,6 @@ def test_passwords_stay_on_the_node(node, example):
         "</instance_attributes></primitive>"
     )
     node().run(["cibadmin", "--create", "--scope", "resources", "--xml-text", device])
-    observed = answer(here(node(), spec, "ha-host2"))
-    assert "hunter22" not in observed["cib"] and "ha-host9" not in observed["cib"]
-    assert 'id="bmc"' in observed["cib"] and "pcmk_delay_max" in observed["cib"]
-    assert observed["fencing"] == []
     assert "hunter22" not in repr(look(node(), spec))
 
 

@@ -7,7 +7,6 @@ from contextlib import nullcontext
 
 import pytest
 
-from kvmha.compat import libvirt_migration
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.stack.migration.offers import Question
@@ -148,8 +147,3 @@ def test_a_port_that_nobody_filters_is_no_fault(example, changed):
 def test_a_port_behind_which_there_is_no_host_is_a_fault(example):
     spec = load(example("lab"))
     assert migration._knock("255.255.255.255", spec).startswith("255.255.255.255, port 49215: ")
-
-
-def test_no_other_node_is_asked_where_no_vm_migrates(example):
-    salt = {"__pillar__": {"kvmha": example("lab")}, "__opts__": {"id": "ha-host1"}}
-    assert libvirt_migration.facts(salt | {"__salt__": {}, "__grains__": {}})["peers"] == {}

@@ -8,7 +8,9 @@ import pytest
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
+from kvmha.operations.host.maintenance import on_node as maintenance
 from kvmha.stack.fencing import start_delay
+from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar.document import PLANNED, digest, own_document
 from kvmha.stack.services import cluster_services
 from tests.conftest import ROOT
@@ -40,14 +42,16 @@ def start(example, tmp_path, monkeypatch):
     def call(*, new=False, was_node=True, **options):
         pillar = {"kvmha": example("lab")}
         pillar[PLANNED] = {"pillar": digest(own_document(pillar)), "new": new}
-        kvmha, maintenance = module("kvmha", pillar), module("kvmha_maintenance", pillar)
+        kvmha = module("kvmha", pillar)
         kvmha._services = lambda *_: (Plan(), Plan(), START)
         monkeypatch.setattr(kvmha.host, "was_node", lambda: was_node)
         monkeypatch.setattr(cluster_services, "wait_online", lambda *_: None)
-        maintenance.__salt__ = {"kvmha.services_apply": lambda _: kvmha.services_apply(expect="x")}
+        salt = {"kvmha.services_apply": lambda _: kvmha.services_apply(expect="x")}
         monkeypatch.setattr(Plan, "refuse_stale", lambda *_: None)
         if options:
-            maintenance.start(confirm="alpha", **options)
+            maintenance.start(
+                Minion(Runner(), kvmha.__opts__, pillar, salt=salt).as_node(), **options
+            )
         else:
             kvmha.services_apply(expect="x")
         assert not drop_in.exists() and not loaded[-1]

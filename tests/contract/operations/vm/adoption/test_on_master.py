@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from salt.exceptions import CommandExecutionError
 
-from kvmha.compat.on_master import adoption_plan
 from kvmha.core.wait import eventually
+from kvmha.jobs.job import Job
 from kvmha.operations.vm.adoption import on_master as adoption
 from kvmha.operations.vm.adoption import survey
 from kvmha.operations.vm.adoption.steps import take
@@ -118,7 +118,8 @@ def test_an_adoption_that_is_interrupted_after_any_step_is_continued(cluster, de
     define("moves1")
     cluster.run(f"{VIRSH} start moves1")
     master, minion = cluster.master(), cluster.minions["ha-host1"]
-    item, left = master.call(adoption_plan, vm="moves1")["snippet"], []
+    job = Job.begin(master, "the adoption of moves1", test=True, needs=adoption.NEEDS)
+    item, left = adoption.case_of(job, "moves1", "", live=False).snippet, []
     for step in ("shutdown", "xml", "definition", "resource"):
         left.append(addresses(master.call(adoption.apply, vm="moves1", test=True)))
         entry, call = request(take, "moves1", item, [step], live=False)

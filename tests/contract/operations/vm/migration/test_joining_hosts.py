@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.core import printable
 from kvmha.core.errors import texts
 from kvmha.core.runner import Runner
 from kvmha.jobs.nodes import Nodes
@@ -153,12 +152,3 @@ def test_nobody_is_asked_for_a_new_cluster_or_a_node_that_returns(cluster):
     assert cluster.plan(snapshot=down) == ([], [])
     assert cluster.plan(fresh=()) == ([], [])
     assert cluster.asked == []
-
-
-def test_the_salt_function_answers_for_members_and_for_bare_hosts(cluster, states, monkeypatch):
-    monkeypatch.setattr(Host, "__init__", lambda self, *_: vars(self).update(vars(cluster.real)))
-    monkeypatch.setattr(Host, "uuid", lambda _: "")
-    cluster.has_vm(device=BRIDGE)
-    facts = states(False, "modules")["kvmha_join.facts"]
-    new = facts(vms=printable.data(facts()["vms"]))["host"]
-    assert new["is_bare"] and new["vms"]["web1"]["bridges"] == {"nobr0": False}

@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kvmha.compat.layout import of_node
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused
 from kvmha.core.plan import Disruption
 from kvmha.stack.host import platforms
 from kvmha.stack.host.desired_packages import packages_for
 from kvmha.stack.pillar import load
+from kvmha.stack.stages.node_steps import libvirt_objects
 from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain import live as domain_live
 from kvmha.stack.vms.libvirt import desired_objects, format_objects
@@ -132,15 +132,15 @@ def test_what_is_no_such_xml_is_an_error(text):
 
 
 def test_a_pool_stands_before_its_volumes_and_what_leaves_comes_last(example):
-    layout = of_node(load(example("networks_pools")))["libvirt"]
-    assert [f"{item['kind']}_{item['state']} {item['name']}" for item in layout] == [
+    steps = libvirt_objects(load(example("networks_pools")))
+    assert [" ".join([it.state.partition(".")[2], *it.arguments.values()]) for it in steps] == [
         *("network_defined lan", "network_defined san", "network_defined between"),
         *("network_defined out", "network_absent default"),
         *("pool_defined images", "pool_defined local", "pool_defined archive"),
         *("pool_absent former", "volume_present images/scratch.qcow2"),
         *("volume_present local/scratch", "volume_absent images/old.raw"),
     ]
-    assert of_node(load(example("lab")))["libvirt"] == []
+    assert not list(libvirt_objects(load(example("lab"))))
 
 
 def test_a_network_in_which_libvirt_answers_needs_dnsmasq(example, changed):

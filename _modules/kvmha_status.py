@@ -1,9 +1,0 @@
-"""Functions of earlier releases: see ``kvmha.compat.functions``."""
-
-from kvmha.compat.functions import former_functions
-from kvmha.jobs.salt_adapter.loading import virtual
-
-__virtualname__ = "kvmha_status"
-__virtual__ = virtual(globals(), master_only=True)
-
-globals().update(former_functions(globals()))
