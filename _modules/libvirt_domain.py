@@ -17,10 +17,10 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import REFERENCE
 from kvmha.jobs.salt_adapter import progress_events
-from kvmha.jobs.salt_adapter.images import Downloads, not_found
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import own_path, unless_as_found, user_errors
 from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.handlers.downloads import Downloads, not_found
 from kvmha.stack.host.homes import housed
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import PLANNED, own_document, secret_of, with_passwords

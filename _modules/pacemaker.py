@@ -15,19 +15,18 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import milliseconds
-from kvmha.jobs.cluster_cib import of_cluster
 from kvmha.jobs.salt_adapter import progress_events
 from kvmha.jobs.salt_adapter.loading import virtual
-from kvmha.jobs.salt_adapter.modules import allowance, disruptive, own_path, user_errors
+from kvmha.jobs.salt_adapter.modules import disruptive, own_path, user_errors
 from kvmha.model import timeouts
 from kvmha.model.part import is_part
-from kvmha.operations.deployment import system_desired_cib as desired_cib
-from kvmha.operations.deployment import system_waiting
 from kvmha.stack.fencing import fencer
 from kvmha.stack.fencing.guard import refuse_unsafe
+from kvmha.stack.handlers import desired_cib, waiting_vms
+from kvmha.stack.handlers.cluster_cib import of_cluster
 from kvmha.stack.host import platforms
 from kvmha.stack.pacemaker import pacemaker
-from kvmha.stack.pillar import load, load_own
+from kvmha.stack.pillar import allowance, load, load_own
 from kvmha.stack.pillar.document import PLANNED, own_document, secrets_of
 from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.resources import system_apply as resources_system
@@ -79,7 +78,7 @@ def plan(
     changes = resources.plan(runner, desired, cib_file, losses=losses)
     if changes and part == "vms" and not cib_file and not is_part(document):
         cluster = load_own(__pillar__, document)
-        busy = system_waiting.new_and_busy(cluster, changes)
+        busy = waiting_vms.new_and_busy(cluster, changes)
         if busy:
             rest = desired_cib.without(__pillar__, __grains__, cluster, busy)
             changes = resources.plan(
@@ -165,7 +164,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     allowed = Allowance.from_pillar("data_loss" if allow is None else allow) | allowance(__pillar__)
     if part == "vms" and not cib_file:
         desired, waiting = desired_cib.startable(__pillar__, __grains__, spec)
-        desired = system_waiting.staying(runner, desired, __pillar__.get(PLANNED, {}).get("moves"))
+        desired = waiting_vms.staying(runner, desired, __pillar__.get(PLANNED, {}).get("moves"))
     else:
         desired, waiting = desired_cib.of_document(__pillar__, __grains__, spec, part), ()
     desired = replace(desired, shorten_wait=shorten_wait)
@@ -174,7 +173,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
     def check(todo: Plan) -> None:
         document = own_document(__pillar__, spec)
         if todo and part == "vms" and not cib_file and not is_part(document):
-            system_waiting.spare_busy(load_own(__pillar__, document), todo)
+            waiting_vms.spare_busy(load_own(__pillar__, document), todo)
         if todo and PLANNED not in __pillar__ and not cib_file and not is_part(document):
             config = platforms.for_grains(__grains__).sbd_config
             refuse_unsafe(runner, load_own(__pillar__, document), desired, todo, config)

@@ -12,7 +12,7 @@ from salt.utils.args import parse_input
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.operations.deployment import system_desired_cib as desired_cib
+from kvmha.stack.handlers import desired_cib
 from tests.salt.conftest import MASTER
 from tests.salt.test_sls import compiled
 

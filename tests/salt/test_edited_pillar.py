@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import json
 
+from kvmha.operations.deployment.stages import steps
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import digest
-from kvmha.stack.stages.stages import steps
 from tests.salt import live
 
 

@@ -7,9 +7,9 @@ from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.observing.readers import host
+from kvmha.operations.deployment.stages import RESTART, rows, steps
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import PLANNED, digest
-from kvmha.stack.stages.stages import RESTART, rows, steps
 from kvmha.stack.stages.steps import NodeSls
 from tests.salt.test_sls import EXAMPLES, compiled, minions_of
 from tests.support.check_all import check_all

@@ -15,7 +15,7 @@ from kvmha.core import files
 from kvmha.core.limits import Limit
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.jobs import cluster_cib
+from kvmha.stack.handlers import cluster_cib
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import Minion, NodeContext
 

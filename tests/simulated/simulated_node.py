@@ -33,6 +33,7 @@ from kvmha.observing.facts.crm import reasons_in
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.deployment import cluster_wide, survey
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.host.patch.on_node import Updated
 from kvmha.operations.host.removal.on_node import Departure
 from kvmha.stack.corosync import node_key
@@ -44,7 +45,6 @@ from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.acceptance_vm import NAME as ACCEPTANCE_VM
 from kvmha.stack.resources.system_standby import without_node
 from kvmha.stack.services import desired_restarts
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.stages.steps import Step
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of

@@ -9,8 +9,9 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.operations.deployment import system_installations, system_waiting
+from kvmha.operations.deployment import system_installations
 from kvmha.operations.vm.cdrom import on_node
+from kvmha.stack.handlers import waiting_vms
 from kvmha.stack.node_calls import Minion, NodeContext
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import PLANNED
@@ -62,12 +63,12 @@ def failures(monkeypatch):
             return system_installations.install(here, vm, allow)
 
     def awaits(_spec, vm):
-        read = system_waiting.files.read
+        read = waiting_vms.files.read
         return vm.name == "app1" and read(DISK) is not None and read(XML) is None
 
     monkeypatch.setattr(NodeWithVms, "libvirt_domain__plan", plan)
     monkeypatch.setattr(NodeWithVms, "deployment__install", install, raising=False)
-    monkeypatch.setattr(system_waiting, "awaits_installer", awaits)
+    monkeypatch.setattr(waiting_vms, "awaits_installer", awaits)
     return errors
 
 

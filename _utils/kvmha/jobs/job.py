@@ -18,7 +18,6 @@ from kvmha.jobs.health import keep_as_latest, observe
 from kvmha.jobs.nodes import C, Nodes, Wait, required
 from kvmha.jobs.on_node import plan_votes
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import known
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect, Crm, MinionState
@@ -26,6 +25,7 @@ from kvmha.observing.facts.leader import leader
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
 from kvmha.stack import node_calls
+from kvmha.stack.pillar import allowance
 
 P = ParamSpec("P")
 R = TypeVar("R")

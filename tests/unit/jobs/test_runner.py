@@ -18,6 +18,7 @@ from kvmha.jobs.salt_adapter.world import SaltWorld
 from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.shutdown import on_master as shutdown
 from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import answer_of
 from kvmha.operations.deployment.system_states import run_states
 from kvmha.operations.host.maintenance import on_master as maintenance
@@ -28,7 +29,6 @@ from kvmha.operations.vm.deletion import on_master as deletion
 from kvmha.operations.vm.restart import on_master as vm_restart
 from kvmha.stack.pacemaker.cib.marks import REASONS
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.stages import steps
 from tests.support.seen import NAMES
 from tests.support.standin_minions import StandinMinions
 

@@ -11,7 +11,6 @@ from dataclasses import asdict
 from typing import Any, ParamSpec, TypeVar
 
 from kvmha.core import read_only, signals
-from kvmha.core.allowance import Allowance
 from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system, refuse_options
 from kvmha.core.memo import once_per_look
@@ -25,8 +24,8 @@ from kvmha.jobs.salt_adapter.internal_errors import reporting_errors
 from kvmha.jobs.salt_adapter.log import hide_unclosed
 from kvmha.jobs.salt_adapter.screen import for_people
 from kvmha.stack.pacemaker.cib.masking import masking
-from kvmha.stack.pillar import inline_secrets, load_own
-from kvmha.stack.pillar.document import PLANNED, OwnDocument, files_beside, secrets_of
+from kvmha.stack.pillar import allowance, inline_secrets, load_own
+from kvmha.stack.pillar.document import OwnDocument, files_beside, secrets_of
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -284,21 +283,6 @@ def disruptive(
         return _with_arguments(call, signature, confirm="", test=None)
 
     return decorate
-
-
-def allowance(pillar: Mapping[str, Any]) -> Allowance:
-    """Return the disruption that the minion's pillar allows.
-
-    That is ``allow`` of its cluster and VMs, and the key ``kvmha_allow`` that a run brings along:
-    ``resource_restart``, or {VM: resource_restart}. A deployment limits both to its plan.
-    """
-    if limit := pillar.get(PLANNED, {}).get("allow"):
-        return Allowance.from_pillar(limit)
-    run = Allowance.from_pillar(pillar.get("kvmha_allow") or {})
-    try:
-        return run | Allowance.from_pillar(load_own(pillar).allowed)
-    except KvmhaError:
-        return run  # a document with mistakes allows nothing, and its states name them
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:

@@ -6,8 +6,8 @@ from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import Comparison, Crm
 from kvmha.observing.readers.look import Look
+from kvmha.operations.deployment.stages import steps
 from kvmha.stack.stages.node_steps import PACEMAKER
-from kvmha.stack.stages.stages import steps
 
 
 def comparison(look: Look, crm: Crm | Unknown) -> Comparison:

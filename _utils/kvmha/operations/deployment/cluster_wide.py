@@ -11,10 +11,10 @@ from typing import Any
 
 from kvmha.core.address import Address
 from kvmha.core.plan import Change, Disruption, Plan
+from kvmha.operations.deployment.stages import RESTART, before_start
 from kvmha.operations.deployment.survey import Answers, StepPlan
 from kvmha.stack.corosync.diff import diff
 from kvmha.stack.corosync.format_conf import Section, flatten
-from kvmha.stack.stages.stages import RESTART, before_start
 from kvmha.stack.stages.steps import Step
 
 JOURNALS = ":journals"

@@ -9,6 +9,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
 from kvmha.operations.deployment.cluster_plan import Part
+from kvmha.operations.deployment.stages import stages
 from kvmha.stack.stages.node_steps import (
     DISKS,
     DOMAIN,
@@ -19,7 +20,6 @@ from kvmha.stack.stages.node_steps import (
     STOPPED_VM,
     vms,
 )
-from kvmha.stack.stages.stages import stages
 from kvmha.stack.stages.steps import MasterStep, NodeSls, Stage, Step
 
 

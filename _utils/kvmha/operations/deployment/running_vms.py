@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from kvmha.core.address import LIVE
 from kvmha.core.errors import Problem
-from kvmha.core.names import is_vm_resource, vm_name_of
-from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.plan import Action, Change
 from kvmha.observing.facts.aspects import Restarts
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.stack.vms.tasks.record import busy, is_blocking
 
 
 def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Change]]:
@@ -23,16 +21,6 @@ def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Ch
         for change in map(Change.from_text, lines)
         if (change.action, change.address) not in live
     ]
-
-
-def under_tasks(plan: Plan, job_of: Callable[[str], str]) -> Iterator[Problem]:
-    """Yield the VMs that ``plan`` would start, stop or move during a task that cannot give way."""
-    placed = (name for name, (_, after) in plan.placement.items() if after)
-    for vm in sorted({*plan.interrupted, *(vm_name_of(it) for it in placed if is_vm_resource(it))}):
-        if is_blocking(job := job_of(vm)):
-            error = busy(vm, job)
-            text = f"{error.message}, and these changes would start, stop or move it"
-            yield Problem("", text, error.hint, "VM_BUSY")
 
 
 def disks_in_use(snapshot: Snapshot, planned: Sequence[Change]) -> Iterator[Problem]:

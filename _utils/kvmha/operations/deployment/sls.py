@@ -8,9 +8,9 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.deployment.stages import stages
 from kvmha.stack.resources import migration_time
 from kvmha.stack.stages import node_steps
-from kvmha.stack.stages.stages import stages
 from kvmha.stack.stages.steps import NodeSls, Step
 
 High = dict[str, Any]  # ID -> state function -> arguments; also ``include`` and ``extend``

@@ -20,9 +20,9 @@ from kvmha.operations.deployment import (
     system_survey,
 )
 from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.deployment.stages import RESTART, VALIDATED, steps
 from kvmha.operations.deployment.survey import Survey
 from kvmha.stack.host.desired_runtime import RESET
-from kvmha.stack.stages.stages import RESTART, VALIDATED, steps
 
 _MOST = 3  # addresses that a line names
 

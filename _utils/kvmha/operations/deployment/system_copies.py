@@ -13,7 +13,6 @@ from kvmha.jobs import lock
 from kvmha.jobs.health import latest
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.operations.cluster.config_backup.on_master import around_change
 from kvmha.operations.deployment.cluster_plan import Line
 from kvmha.operations.deployment.decisions import decisions
@@ -22,6 +21,7 @@ from kvmha.operations.vm.relocation import on_node as relocation
 from kvmha.operations.vm.relocation import plan as relocation_plan
 from kvmha.stack.host.homes import housed
 from kvmha.stack.node_calls import NodeContext, lasts
+from kvmha.stack.pillar import allowance
 from kvmha.stack.vms import running_disks
 from kvmha.stack.vms.libvirt.blocks import Blocks
 

@@ -15,8 +15,8 @@ from kvmha.model.vms import Vm
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.deployment.cluster_plan import Line
 from kvmha.operations.deployment.decisions import decisions
-from kvmha.operations.deployment.system_desired_cib import of_one_vm
 from kvmha.stack.fencing.failover_result import vm_to_prove
+from kvmha.stack.handlers.desired_cib import of_one_vm
 from kvmha.stack.node_calls import NodeContext, lasts
 from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.vms import vm_power

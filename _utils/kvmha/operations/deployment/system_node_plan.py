@@ -24,6 +24,7 @@ from kvmha.observing.readers import host
 from kvmha.observing.readers.on_node import observe
 from kvmha.operations.cluster.cluster_wide.on_node import plan_changes
 from kvmha.operations.deployment import cluster_plan, cluster_wide
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import Answer, answer_of
 from kvmha.stack.corosync import corosync
 from kvmha.stack.disks.owners import given_up
@@ -39,7 +40,6 @@ from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import own_document, with_locking
 from kvmha.stack.pillar.system_salt import renew
 from kvmha.stack.stages.node_steps import DOMAIN, HAS_KEY, LIVE
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.stages.steps import Step
 from kvmha.stack.storage import platform as storage_platform
 from kvmha.stack.storage.growth import layers as growth_layers

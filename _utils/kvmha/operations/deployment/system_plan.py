@@ -19,7 +19,6 @@ from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.master_pillar import doubtful
-from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Configuration, Tasks
 from kvmha.observing.facts.snapshot import Snapshot
@@ -49,6 +48,7 @@ from kvmha.operations.deployment import preflight as deployment_preflight
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
 from kvmha.operations.deployment.decisions import Deployment, decide_anew, decisions
 from kvmha.operations.deployment.due import due, everything
+from kvmha.operations.deployment.stages import RESTART, rows, steps
 from kvmha.operations.deployment.survey import Answers, Survey
 from kvmha.operations.host.removal import on_master as removal
 from kvmha.operations.host.rolling_restart import on_master as restart
@@ -57,10 +57,11 @@ from kvmha.operations.vm.migration import on_master as migration
 from kvmha.operations.vm.migration.moves import moves
 from kvmha.operations.vm.migration.starts import failing_restarts
 from kvmha.stack.corosync.warnings import single_link
+from kvmha.stack.pillar import allowance
 from kvmha.stack.services.desired_restarts import node_of
 from kvmha.stack.stages.node_steps import DOMAIN, MEMORY
-from kvmha.stack.stages.stages import RESTART, rows, steps
 from kvmha.stack.stages.steps import MasterStep, NodeSls, Step
+from kvmha.stack.vms.tasks.record import under_tasks
 
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
 _MASTER = "master"  # who has what is done on the master
@@ -165,7 +166,7 @@ def plan(
             *_not_without(snapshot.out_of_service, needed),
             *refused,
             *running_vms.disks_in_use(snapshot, whole.whole.changes),
-            *running_vms.under_tasks(whole.whole, lambda vm: jobs.get(vm, "")),
+            *under_tasks(whole.whole, lambda vm: jobs.get(vm, "")),
             *_failing_restarts(job, whole.whole, of_nodes),
             *own.problems,
         ],

@@ -13,11 +13,11 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.cluster.config_backup.on_master import has_backups, store_of
 from kvmha.operations.deployment.cluster_plan import REFUSED
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import Answer, StepPlan, Survey
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib.settings import is_stopped
 from kvmha.stack.stages.node_steps import DOMAIN
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.stages.steps import Step
 
 _UNSEEN = StepPlan(later="the volumes and VMs on the shared storage; those that exist are kept")

@@ -2,6 +2,6 @@
 
 from __future__ import annotations
 
-from kvmha.stack.pillar.loader import doubts, load, load_own, load_part, load_storage
+from kvmha.stack.pillar.loader import allowance, doubts, load, load_own, load_part, load_storage
 
-__all__ = ["doubts", "load", "load_own", "load_part", "load_storage"]
+__all__ = ["allowance", "doubts", "load", "load_own", "load_part", "load_storage"]

@@ -7,7 +7,8 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import Any
 
-from kvmha.core.errors import InvalidInput, Problem
+from kvmha.core.allowance import Allowance
+from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.memo import once_per_look
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import ClusterPart
@@ -16,7 +17,7 @@ from kvmha.model.schema import extent, kinds
 from kvmha.model.schema.form_yaml import merge
 from kvmha.model.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.stack.corosync.keys import unwritable
-from kvmha.stack.pillar.document import LOCKING, own_document, with_locking
+from kvmha.stack.pillar.document import LOCKING, PLANNED, own_document, with_locking
 from kvmha.stack.pillar.numbers import typographic_quotes
 from kvmha.stack.vms.libvirt import migration_default
 
@@ -100,6 +101,21 @@ def load_own(
     if reading.spec.libvirt.locking == "auto" and pillar.get(LOCKING) == "virtlockd":
         reading = _read(with_locking(merge(document), reading.spec.default_locking))
     return reading.cluster(rules=rules)
+
+
+def allowance(pillar: Mapping[str, Any]) -> Allowance:
+    """Return the disruption that the minion's pillar allows.
+
+    That is ``allow`` of its cluster and VMs, and the key ``kvmha_allow`` that a run brings along:
+    ``resource_restart``, or {VM: resource_restart}. A deployment limits both to its plan.
+    """
+    if limit := pillar.get(PLANNED, {}).get("allow"):
+        return Allowance.from_pillar(limit)
+    run = Allowance.from_pillar(pillar.get("kvmha_allow") or {})
+    try:
+        return run | Allowance.from_pillar(load_own(pillar).allowed)
+    except KvmhaError:
+        return run  # a document with mistakes allows nothing, and its states name them
 
 
 def load_part(data: Mapping[str, Any]) -> ClusterPart:

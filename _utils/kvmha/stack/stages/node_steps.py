@@ -1,4 +1,4 @@
-"""The steps of each SLS of the nodes; ``kvmha.stack.stages.stages`` puts them in order."""
+"""The steps of each SLS of the nodes; ``kvmha.operations.deployment.stages`` puts them in order."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The kinds of rows in the table of a deployment, which is ``kvmha.stack.stages.stages``."""
+"""The kinds of rows in the table of a deployment, which is ``kvmha.operations.deployment.stages``."""
 
 from __future__ import annotations
 

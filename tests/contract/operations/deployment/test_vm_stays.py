@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.operations.deployment.system_waiting import staying
+from kvmha.stack.handlers.waiting_vms import staying
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired as resources_desired
 from kvmha.stack.resources import system_apply as resources

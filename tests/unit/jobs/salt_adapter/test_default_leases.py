@@ -15,11 +15,11 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Host
 from kvmha.operations.cluster.key import on_master as key
 from kvmha.operations.deployment import system_plan, system_survey
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import StepPlan
 from kvmha.stack.corosync import authkey as corosync_authkey
 from kvmha.stack.pillar import load, load_own
 from kvmha.stack.resources import desired
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.vms.libvirt.desired import accepts_leases
 from tests.conftest import ROOT
 from tests.support.observed import observed

@@ -14,9 +14,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.stack.corosync.authkey import sign
-from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar import allowance, load_own
 from tests.conftest import ROOT
 from tests.support.observed import observed
 from tests.support.planning_nodes import PlanningNodes

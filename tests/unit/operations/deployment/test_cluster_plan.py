@@ -15,9 +15,9 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.observing.facts.leader import seen_by
 from kvmha.operations.deployment import cluster_plan, preview
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import StepPlan
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.stages.steps import Step
 from tests.support.observed import observed
 

@@ -8,9 +8,9 @@ import pytest
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.operations.deployment import sls
+from kvmha.operations.deployment.stages import steps
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import PLANNED
-from kvmha.stack.stages.stages import steps
 from tests.unit.jobs.salt_adapter.test_states import deployed, nodes, states  # noqa: F401 - fixtures
 
 ALL = ["ha-host1", "ha-host2", "ha-host3"]

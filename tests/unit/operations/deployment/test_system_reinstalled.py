@@ -12,8 +12,8 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.cluster.config_backup.on_master import store_of
 from kvmha.operations.deployment import preview, system_failover, system_plan
+from kvmha.operations.deployment.stages import steps
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.vms.domain import desired as domain
 from tests.conftest import ROOT
 from tests.support.planning_nodes import PlanningNodes

@@ -9,11 +9,11 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import InvalidInput
 from kvmha.core.typed_values import duration_of
-from kvmha.jobs import cluster_cib
 from kvmha.observing.problems import gates
 from kvmha.operations.drills import scenarios
 from kvmha.operations.drills.expectations import Setting
 from kvmha.operations.drills.on_master import _unlabelled
+from kvmha.stack.handlers import cluster_cib
 from kvmha.stack.host import host
 from kvmha.stack.migration.offers import Offer
 from kvmha.stack.pacemaker.cib import merge

@@ -11,7 +11,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption
 from kvmha.operations.cluster.acceptance import denials, folder
 from kvmha.operations.cluster.acceptance.record import Audit
-from kvmha.operations.deployment.system_desired_cib import of_one_vm
+from kvmha.stack.handlers.desired_cib import of_one_vm
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker

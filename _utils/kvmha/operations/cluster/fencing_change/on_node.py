@@ -9,11 +9,11 @@ from typing import Any
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.cluster_cib import of_cluster
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST
 from kvmha.stack.fencing import device_test, sbd, setup
 from kvmha.stack.fencing.desired_disk_change import SbdSetup
+from kvmha.stack.handlers.cluster_cib import of_cluster
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker

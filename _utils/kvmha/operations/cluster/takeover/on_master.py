@@ -16,11 +16,11 @@ from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.key import on_master as cluster_key
 from kvmha.operations.deployment import system_survey
+from kvmha.operations.deployment.stages import rows
 from kvmha.operations.deployment.survey import Answers
 from kvmha.operations.vm.migration import on_master as migration
 from kvmha.stack.corosync import authkey, node_key
 from kvmha.stack.corosync.corosync import AUTHKEY
-from kvmha.stack.stages.stages import rows
 from kvmha.stack.stages.steps import MasterStep
 
 

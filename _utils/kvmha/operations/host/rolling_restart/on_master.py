@@ -16,7 +16,6 @@ from kvmha.jobs.job import Job
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.runner import Step, perform
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.stopping import resets
@@ -27,6 +26,7 @@ from kvmha.operations.host.rolling_restart import on_node
 from kvmha.operations.vm.migration.moves import moves
 from kvmha.operations.vm.migration.on_master import check_moves
 from kvmha.operations.vm.migration.starts import failing_returns
+from kvmha.stack.pillar import allowance
 from kvmha.stack.services import desired_restarts
 
 _NEEDS = gates.gate("vms").needs

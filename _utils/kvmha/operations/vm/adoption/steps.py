@@ -16,11 +16,11 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import xml_path
-from kvmha.operations.deployment.system_desired_cib import of_one_vm
 from kvmha.operations.vm.adoption import desired as adoption_desired
 from kvmha.operations.vm.adoption import local_domain
 from kvmha.operations.vm.adoption.originals import Originals
 from kvmha.operations.vm.adoption.transfer import Transfer
+from kvmha.stack.handlers.desired_cib import of_one_vm
 from kvmha.stack.host import host
 from kvmha.stack.host.homes import housed
 from kvmha.stack.node_calls import NodeContext, lasts, looks

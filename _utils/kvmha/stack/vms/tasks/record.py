@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from kvmha.core.errors import Refused
+from collections.abc import Callable, Iterator
+
+from kvmha.core.errors import Problem, Refused
 from kvmha.core.immutable import immutable
-from kvmha.core.plan import DEPLOY
+from kvmha.core.names import is_vm_resource, vm_name_of
+from kvmha.core.plan import DEPLOY, Plan
 from kvmha.stack.history.caller import started_by
 
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
@@ -91,3 +94,13 @@ def busy(vm: str, job: str, user: str = "") -> Refused:
 
 def _with_article(kind: str) -> str:
     return f"{'an' if kind in (IMPORT, ADOPTION, INSTALLATION) else 'a'} {kind}"
+
+
+def under_tasks(plan: Plan, job_of: Callable[[str], str]) -> Iterator[Problem]:
+    """Yield the VMs that ``plan`` would start, stop or move during a task that cannot give way."""
+    placed = (name for name, (_, after) in plan.placement.items() if after)
+    for vm in sorted({*plan.interrupted, *(vm_name_of(it) for it in placed if is_vm_resource(it))}):
+        if is_blocking(job := job_of(vm)):
+            error = busy(vm, job)
+            text = f"{error.message}, and these changes would start, stop or move it"
+            yield Problem("", text, error.hint, "VM_BUSY")

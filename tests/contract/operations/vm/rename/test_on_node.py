@@ -8,11 +8,11 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.operations.deployment.system_waiting import without_xml
 from kvmha.operations.vm.rename.on_node import plan_rename, rename
 from kvmha.operations.vm.restore import on_node as restores
 from kvmha.operations.vm.restore.survey import Request
 from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack.handlers.waiting_vms import without_xml
 from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.vm_backup import on_node as backups
 from kvmha.stack.vm_backup.take.take import back_up

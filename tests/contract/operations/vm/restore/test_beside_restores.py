@@ -19,8 +19,8 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.operations.cluster.config_backup import restore as config_restore
 from kvmha.operations.cluster.config_backup.reading import NodeConfig
-from kvmha.operations.deployment import system_waiting
 from kvmha.operations.vm.restore import on_node, stop, volumes
+from kvmha.stack.handlers import waiting_vms
 from kvmha.stack.host.processes import handles, link, processes
 from kvmha.stack.vm_backup.transfer import load as transfer_load
 from kvmha.stack.vms.domain import format as domain
@@ -112,12 +112,12 @@ def test_a_restore_waits_for_no_change_of_the_cib_while_it_writes(site, monkeypa
 
 def test_a_vm_gets_no_resource_before_its_restore_has_finished(site, monkeypatch):
     here, folder = site.here, site.folder("web1")
-    monkeypatch.setattr(system_waiting.pacemaker, "query", lambda _: "<cib/>")
-    assert not system_waiting.without_xml(here.runner, here.cluster)
+    monkeypatch.setattr(waiting_vms.pacemaker, "query", lambda _: "<cib/>")
+    assert not waiting_vms.without_xml(here.runner, here.cluster)
     with running(str(folder), RESTORE, here.node, print):
-        assert system_waiting.without_xml(here.runner, here.cluster) == ("web1",)
+        assert waiting_vms.without_xml(here.runner, here.cluster) == ("web1",)
     (folder / "web1.xml").write_text(domain.unfinished("web1", "a command"))
-    assert system_waiting.without_xml(here.runner, here.cluster) == ("web1",)
+    assert waiting_vms.without_xml(here.runner, here.cluster) == ("web1",)
 
 
 def restore_xml(site, text: str) -> Plan:

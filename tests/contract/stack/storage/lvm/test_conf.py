@@ -9,8 +9,8 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
+from kvmha.operations.deployment.stages import steps
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
 from kvmha.stack.storage.lvm import format_filter as lvm_filter
 from kvmha.stack.storage.lvm.conf import apply_config, plan_config

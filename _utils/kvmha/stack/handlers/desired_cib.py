@@ -10,10 +10,10 @@ from typing import Any
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
-from kvmha.jobs.cluster_cib import agent_types, of_cluster
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import is_part
-from kvmha.operations.deployment import system_waiting
+from kvmha.stack.handlers import waiting_vms
+from kvmha.stack.handlers.cluster_cib import agent_types, of_cluster
 from kvmha.stack.pacemaker.cib import masking
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pillar import load_own, load_part
@@ -44,7 +44,7 @@ def startable(
     if is_part(document):
         return of_document(pillar, grains, document, "vms"), ()
     cluster = load_own(pillar, document)
-    waiting = system_waiting.without_xml(Runner(), cluster)
+    waiting = waiting_vms.without_xml(Runner(), cluster)
     return without(pillar, grains, cluster, waiting), waiting
 
 
@@ -60,7 +60,7 @@ def of_one_vm(pillar: _Data, grains: _Data, cluster: ClusterSpec, vm: str) -> De
 
     A task may write these without the cluster's lock, with a pillar that is hours old.
     """
-    waiting = {*system_waiting.without_xml(Runner(), cluster)} - {vm}
+    waiting = {*waiting_vms.without_xml(Runner(), cluster)} - {vm}
     whole, rest = (without(pillar, grains, cluster, vms) for vms in (waiting, {*waiting, vm}))
     tree, others = copy.deepcopy(whole.tree), set(map(text_of, rest.tree.iterfind("*/*")))
     for element in tree.findall("*/*"):

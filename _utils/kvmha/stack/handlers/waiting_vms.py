@@ -16,7 +16,6 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.model.vms import Vm
-from kvmha.operations.deployment.running_vms import under_tasks
 from kvmha.stack.host.homes import housed
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import DesiredCib, parse
@@ -24,7 +23,7 @@ from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.vms import lock, names
 from kvmha.stack.vms.domain.format import is_unfinished
 from kvmha.stack.vms.folders import begun
-from kvmha.stack.vms.tasks.record import busy, is_blocking
+from kvmha.stack.vms.tasks.record import busy, is_blocking, under_tasks
 from kvmha.stack.vms.vm_disks import awaits_installer
 
 _LOOK_SECONDS = 5.0
