@@ -3,17 +3,20 @@
 Change a group or a volume from one node only, while Pacemaker runs the locking daemon there.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.pillar import load_own
-from kvmha.stack.storage.lvm import conf, devices_file, lvm
+from kvmha.stack.storage.lvm import lvm
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -29,8 +32,7 @@ def config_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' clvm.config_plan
     """
-    cluster = load_own(__pillar__, spec)
-    return Plan.joined((conf.plan_config(cluster), devices_file.plan(Runner(), cluster))).to_dict()
+    return handlers.lvm.Conf(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -50,12 +52,7 @@ def config_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' clvm.config_apply
     """
-    cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = Plan.joined((conf.plan_config(cluster), devices_file.plan(runner, cluster)))
-    plan.refuse_stale(expect)
-    conf.apply_config(cluster)
-    devices_file.apply(runner, cluster)
-    return plan.to_dict()
+    return handlers.lvm.Conf(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -75,7 +72,7 @@ def vg_plan(vg: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 clvm.vg_plan vg-vms
     """
-    return lvm.plan_group(Runner(), load_own(__pillar__, spec), vg).to_dict()
+    return handlers.lvm.Group(_here(spec), vg).plan().to_dict()
 
 
 @user_errors
@@ -95,7 +92,7 @@ def vg_apply(
 
         salt ha-host1 clvm.vg_apply vg-vms
     """
-    return lvm.apply_group(Runner(), load_own(__pillar__, spec), vg, expect).to_dict()
+    return handlers.lvm.Group(_here(spec), vg).apply(expect).to_dict()
 
 
 @user_errors
@@ -114,10 +111,7 @@ def lv_plan(lv: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 clvm.lv_plan vg-vms/db1
     """
-    cluster = load_own(__pillar__, spec)
-    if lvm.volume(cluster, lv).present:
-        return lvm.plan_volume(Runner(), cluster, lv).to_dict()
-    return lvm.plan_removal(Runner(), cluster, lv).to_dict()
+    return handlers.lvm.Volume(_here(spec), lv).plan().to_dict()
 
 
 @user_errors
@@ -140,10 +134,7 @@ def lv_apply(
 
         salt ha-host1 clvm.lv_apply vg-vms/db1
     """
-    cluster = load_own(__pillar__, spec)
-    if lvm.volume(cluster, lv).present:
-        return lvm.apply_volume(Runner(), cluster, lv, expect).to_dict()
-    return lvm.apply_removal(Runner(), cluster, lv, expect).to_dict()
+    return handlers.lvm.Volume(_here(spec), lv).apply(expect).to_dict()
 
 
 @user_errors
@@ -159,7 +150,7 @@ def held_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' clvm.held_plan
     """
-    return lvm.plan_held(Runner(), load_own(__pillar__, spec)).to_dict()
+    return handlers.lvm.ActiveVolumes(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -176,7 +167,7 @@ def held_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
 
         salt '*' clvm.held_apply
     """
-    return lvm.apply_held(Runner(), load_own(__pillar__, spec), expect).to_dict()
+    return handlers.lvm.ActiveVolumes(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors

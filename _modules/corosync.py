@@ -4,24 +4,20 @@ The parameter ``spec`` (dict) replaces the contents of the pillar key ``kvmha``;
 minion's pillar is used. No function starts or stops corosync.
 """
 
-from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import own_path, user_errors
-from kvmha.model.cluster import ClusterSpec
-from kvmha.model.part import ClusterPart, is_part
-from kvmha.stack.corosync import corosync, node_key, running
-from kvmha.stack.pillar import load_own, load_part
-from kvmha.stack.pillar.document import own_document
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
+from kvmha.stack.corosync import corosync
 
-__grains__: dict[str, Any]
 __opts__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -67,8 +63,7 @@ def plan(spec: dict[str, Any] | None = None, path: str | None = None) -> dict[st
 
         salt '*' corosync.plan
     """
-    live = _path(path) == corosync.CONF
-    return corosync.plan_conf(Runner(), _spec(spec), _path(path), live=live).to_dict()
+    return handlers.corosync.Conf(_here(spec), _path(path)).plan().to_dict()
 
 
 @user_errors
@@ -93,8 +88,7 @@ def apply(
 
         salt ha-host1 corosync.apply
     """
-    live = _path(path) == corosync.CONF
-    return corosync.apply_conf(Runner(), _spec(spec), expect, _path(path), live=live).to_dict()
+    return handlers.corosync.Conf(_here(spec), _path(path)).apply(expect).to_dict()
 
 
 @user_errors
@@ -112,7 +106,7 @@ def running_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' corosync.running_plan
     """
-    return running.plan(Runner(), corosync.fitted(Runner(), _member(spec), __grains__)).to_dict()
+    return handlers.corosync.Reload(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -132,10 +126,7 @@ def running_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
         salt ha-host1 corosync.running_apply
     """
-    runner = Runner()
-    cluster = corosync.fitted(runner, _member(spec), __grains__)
-    todo = running.plan(runner, cluster)
-    return todo.carry_out(expect, lambda: running.reload(runner, cluster)).to_dict()
+    return handlers.corosync.Reload(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -154,7 +145,7 @@ def authkey_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' corosync.authkey_plan
     """
-    return node_key.plan_authkey(Runner(), _member(spec), _authkey()).to_dict()
+    return handlers.corosync.Key(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -175,7 +166,7 @@ def authkey_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
         salt ha-host1 corosync.authkey_apply
     """
-    return node_key.apply_authkey(Runner(), _member(spec), _authkey(), expect).to_dict()
+    return handlers.corosync.Key(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -195,31 +186,3 @@ def status() -> dict[str, Any]:
 
 def _path(path: str | None) -> Path:
     return Path(own_path(__opts__, path) or corosync.CONF)
-
-
-def _spec(spec: dict[str, Any] | None) -> ClusterSpec | ClusterPart:
-    """Return the cluster as this host's corosync takes it, or the part that an export describes."""
-    data = own_document(__pillar__, spec)
-    if is_part(data):
-        return load_part(data)
-    return corosync.fitted(Runner(), _member(data), __grains__)
-
-
-def _authkey() -> str | None:
-    """Return the key in this node's pillar; an error with the reason why the master gives none."""
-    refused = __pillar__.get("kvmha_refused")
-    if refused:
-        raise KvmhaError(str(refused))
-    return __pillar__.get("kvmha_authkey") or None
-
-
-def _member(spec: Mapping[str, Any] | None) -> ClusterSpec:
-    """Return the cluster, which this minion must be a node of."""
-    cluster = load_own(__pillar__, spec)
-    minions = [node.minion_id for node in cluster.nodes]
-    if __opts__["id"] not in minions:
-        raise KvmhaError(
-            f"minion {__opts__['id']} is not a node of cluster {cluster.cluster.name}",
-            hint=f"check nodes[].minion; the cluster's minions are {', '.join(minions)}",
-        )
-    return cluster

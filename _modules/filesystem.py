@@ -6,16 +6,17 @@ XFS and ext4 are mounted by one node at a time.
 from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.pillar import load_own
-from kvmha.stack.storage import marks, on_volume
-from kvmha.stack.storage.local import local
+from kvmha.stack.storage import marks
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -36,7 +37,7 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 filesystem.plan data
     """
-    return on_volume.plan(Runner(), load_own(__pillar__, spec), filesystem, local.plan).to_dict()
+    return handlers.filesystems.Local(_here(spec), filesystem).plan().to_dict()
 
 
 @user_errors
@@ -59,9 +60,7 @@ def apply(
 
         salt ha-host1 filesystem.apply data
     """
-    return on_volume.apply(
-        Runner(), load_own(__pillar__, spec), filesystem, partial(local.apply, expect=expect)
-    ).to_dict()
+    return handlers.filesystems.Local(_here(spec), filesystem).apply(expect).to_dict()
 
 
 @user_errors

@@ -3,15 +3,16 @@
 from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.pillar import load_own
-from kvmha.stack.storage import on_volume
 from kvmha.stack.storage.gfs2 import gfs2
 
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -32,7 +33,7 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 gfs2.plan data
     """
-    return on_volume.plan(Runner(), load_own(__pillar__, spec), filesystem, gfs2.plan).to_dict()
+    return handlers.filesystems.Gfs2(_here(spec), filesystem).plan().to_dict()
 
 
 @user_errors
@@ -55,9 +56,7 @@ def apply(
 
         salt ha-host1 gfs2.apply data
     """
-    return on_volume.apply(
-        Runner(), load_own(__pillar__, spec), filesystem, partial(gfs2.apply, expect=expect)
-    ).to_dict()
+    return handlers.filesystems.Gfs2(_here(spec), filesystem).apply(expect).to_dict()
 
 
 @user_errors

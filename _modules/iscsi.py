@@ -4,23 +4,18 @@ CHAP passwords are read from the pillar key ``kvmha_secrets``. They never appear
 data, logs or the process list.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.host import platforms, services
-from kvmha.stack.host.services import Unit
-from kvmha.stack.pillar import load_own
-from kvmha.stack.pillar.document import secrets_of
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.storage.iscsi import iscsi
 
-__grains__: dict[str, Any]
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -40,7 +35,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' iscsi.plan
     """
-    return _plan(Runner(), load_own(__pillar__, spec)).to_dict()
+    return handlers.san.Iscsi(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -60,15 +55,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt ha-host1 iscsi.apply
     """
-    cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = _plan(runner, cluster)
-    plan.refuse_stale(expect)
-    if plan:
-        services.apply(runner, plan)
-        iscsi.apply(
-            runner, cluster, cluster.name_of_minion(__opts__["id"]), secrets_of(__pillar__), plan
-        )
-    return plan.to_dict()
+    return handlers.san.Iscsi(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -130,14 +117,3 @@ def status() -> dict[str, Any]:
     for path, disks in iscsi.sessions().items():
         sessions.setdefault(path.iqn, {})[path.where] = disks
     return {"initiator": iscsi.initiator_name(), "sessions": sessions}
-
-
-def _plan(runner: Runner, cluster: ClusterSpec) -> Plan:
-    if not cluster.storage.iscsi.targets:
-        return Plan()
-    login = platforms.for_grains(__grains__).iscsi_service
-    # The second logs in at boot; now the records decide.
-    units = services.plan(runner, [Unit("iscsid", running=True), Unit(login)])
-    return Plan.joined(
-        [units, iscsi.plan(cluster, cluster.name_of_minion(__opts__["id"]), secrets_of(__pillar__))]
-    )

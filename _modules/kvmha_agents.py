@@ -3,17 +3,16 @@
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.pillar import load_own
-from kvmha.stack.resources.agents import system_install as agents
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -26,7 +25,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_agents.plan
     """
-    return agents.plan(load_own(__pillar__, spec)).to_dict()
+    return handlers.pacemaker_node.Agents(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -42,6 +41,4 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' kvmha_agents.apply
     """
-    cluster = load_own(__pillar__, spec)
-    node = cluster.name_of_minion(__opts__["id"])
-    return agents.plan(cluster).carry_out(expect, lambda: agents.apply(Runner(), node)).to_dict()
+    return handlers.pacemaker_node.Agents(_here(spec)).apply(expect).to_dict()

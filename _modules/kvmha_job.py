@@ -72,7 +72,7 @@ def task(
     confirm: str = "",
     test: bool | None = None,
 ) -> dict[str, Any]:
-    """Do the same as ``act`` for a step that may take hours. Other jobs do not wait for it.
+    """Perform a step like ``act``, but one that may take hours. Other jobs do not wait for it.
 
     CLI Example:
 

@@ -4,16 +4,16 @@
 ``expect`` (str) is the digest of a reviewed plan: the call fails if the plan has changed.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.operations.host.removal import on_node as removal
-from kvmha.stack.pillar import load_own
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.operations.host.removal.handler import FormerNodes
 
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -26,7 +26,7 @@ def forget_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 kvmha_maintenance.forget_plan
     """
-    return removal.plan_forget(Runner(), load_own(__pillar__, spec)).to_dict()
+    return FormerNodes(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -39,7 +39,4 @@ def forget_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt ha-host1 kvmha_maintenance.forget_apply
     """
-    cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = removal.plan_forget(runner, cluster)
-    plan.carry_out(expect, lambda: removal.forget(runner, cluster))
-    return removal.as_done(runner, plan).to_dict()
+    return FormerNodes(_here(spec)).apply(expect).to_dict()

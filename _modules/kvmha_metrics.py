@@ -3,22 +3,18 @@
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
+from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.host import platforms
-from kvmha.stack.monitoring import metrics_timer
-from kvmha.stack.monitoring.desired import Here
-from kvmha.stack.pillar import load
-from kvmha.stack.pillar.document import own_document
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.unattended import metrics
 
-__grains__: dict[str, Any]
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -33,7 +29,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_metrics.plan
     """
-    return metrics_timer.plan(Runner(), _here(spec)).to_dict()
+    return handlers.units.Metrics(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -49,9 +45,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' kvmha_metrics.apply
     """
-    runner, node = Runner(), _here(spec)
-    plan = metrics_timer.plan(runner, node)
-    return plan.carry_out(expect, lambda: metrics_timer.apply(runner, node, plan)).to_dict()
+    return handlers.units.Metrics(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -64,13 +58,5 @@ def show(spec: dict[str, Any] | None = None) -> str:
 
         salt ha-host1 kvmha_metrics.show
     """
-    here = _here(spec)
-    return metrics.render(here.spec, metrics.observe(Runner(), here.spec, here.settings))
-
-
-def _here(spec: dict[str, Any] | None) -> Here:
-    document = own_document(__pillar__, spec)
-    cluster = load(document)
-    node = cluster.name_of_minion(__opts__["id"])
-    platform = platforms.for_grains(__grains__)
-    return Here(cluster, document, platform, node, metrics_timer.is_exporter_installed(platform))
+    node = handlers.units.Metrics(_here(spec)).inputs()
+    return metrics.render(node.spec, metrics.observe(Runner(), node.spec, node.settings))

@@ -3,17 +3,16 @@
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.plan import Plan
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.pillar import load_own
-from kvmha.stack.vms.libvirt import selinux
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -26,7 +25,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_selinux.plan
     """
-    return _plan(spec).to_dict()
+    return handlers.libvirt_host.Labels(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -42,11 +41,4 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' kvmha_selinux.apply
     """
-    cluster = load_own(__pillar__, spec)
-    return _plan(spec).carry_out(expect, lambda: selinux.apply_labels(Runner(), cluster)).to_dict()
-
-
-def _plan(spec: dict[str, Any] | None) -> Plan:
-    if not selinux.is_enabled():
-        return Plan()
-    return selinux.plan_labels(Runner(), load_own(__pillar__, spec))
+    return handlers.libvirt_host.Labels(_here(spec)).apply(expect).to_dict()

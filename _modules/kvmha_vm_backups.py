@@ -3,20 +3,16 @@
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar.
 """
 
-from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.node_calls import NodeContext
-from kvmha.stack.pillar import load
-from kvmha.stack.pillar.document import own_document
-from kvmha.stack.vm_backup import backup_timer
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -29,7 +25,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' kvmha_vm_backups.plan
     """
-    return backup_timer.plan(*_here(spec)).to_dict()
+    return handlers.units.Backups(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -45,12 +41,4 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' kvmha_vm_backups.apply
     """
-    here, document = _here(spec)
-    plan = backup_timer.plan(here, document)
-    return plan.carry_out(expect, lambda: backup_timer.apply(here, document, plan)).to_dict()
-
-
-def _here(spec: dict[str, Any] | None) -> tuple[NodeContext, Mapping[str, Any]]:
-    document = own_document(__pillar__, spec)
-    cluster = load(document)
-    return NodeContext(Runner(), cluster, cluster.name_of_minion(__opts__["id"])), document
+    return handlers.units.Backups(_here(spec)).apply(expect).to_dict()

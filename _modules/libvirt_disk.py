@@ -1,30 +1,16 @@
 """Grow and move the disks of existing VMs."""
 
-from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from kvmha.core.allowance import Allowance
-from kvmha.core.plan import Disruption, Plan
-from kvmha.core.runner import Runner
-from kvmha.jobs.salt_adapter import progress_events
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.operations.vm.relocation import on_node as relocation
-from kvmha.operations.vm.relocation import plan as relocation_plan
-from kvmha.stack.disks import rescan
-from kvmha.stack.host.homes import housed
-from kvmha.stack.node_calls import NodeContext
-from kvmha.stack.pillar import load_own
-from kvmha.stack.pillar.document import PLANNED
-from kvmha.stack.vms import running_disks, seeds
-from kvmha.stack.vms.firmware import firmware
-from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.operations.vm.relocation.handler import Disks
+from kvmha.stack import handlers
 
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
-__salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -43,7 +29,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_disk.plan
     """
-    return _plan(spec).to_dict()
+    return Disks(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -64,24 +50,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' libvirt_disk.apply
     """
-    runner, todo = Runner(), _plan(spec)
-    todo.refuse_stale(expect)
-    if not todo:
-        return todo.to_dict()
-    tell = partial(progress_events.tell, __salt__, __opts__)
-    cluster = housed(load_own(__pillar__, spec))
-    firmware.apply(runner, cluster)
-    if running_disks.any_runs(cluster):
-        blocks, node = Blocks(runner), cluster.name_of_minion(__opts__["id"])
-        notes = running_disks.apply(runner, blocks, cluster, tell, node=node, copies=_copies())
-        todo = todo.noted(*notes)
-    seeds.apply(runner, cluster)
-    for change in filter(relocation_plan.is_relocation, todo.changes):
-        here = NodeContext(runner, cluster, cluster.name_of_minion(__opts__["id"]), tell)
-        shown = Allowance(Disruption.RESOURCE_RESTART).limited_to([change])
-        todo = todo.noted(*relocation.move(here, change.at.name, shown).notes)
-        firmware.apply(runner, housed(cluster))
-    return todo.to_dict()
+    return Disks(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -97,7 +66,7 @@ def rescan_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_disk.rescan_plan
     """
-    return rescan.plan(load_own(__pillar__, spec)).to_dict()
+    return handlers.san.Rescan(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -114,20 +83,4 @@ def rescan_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' libvirt_disk.rescan_apply
     """
-    cluster = load_own(__pillar__, spec)
-    return rescan.plan(cluster).carry_out(expect, lambda: rescan.apply(Runner(), cluster)).to_dict()
-
-
-def _copies() -> bool:
-    """The states of a deployment leave copies to its last step."""
-    return PLANNED not in __pillar__
-
-
-def _plan(spec: dict[str, Any] | None) -> Plan:
-    cluster = housed(load_own(__pillar__, spec))
-    runs = running_disks.any_runs(cluster)
-    disks = [running_disks.plan(Blocks(Runner()), cluster, copies=_copies())] if runs else []
-    if _copies() and any(relocation_plan.is_due(cluster, vm) for vm in cluster.vms):
-        node = cluster.name_of_minion(__opts__["id"])
-        disks.append(relocation_plan.plan(NodeContext(Runner(), cluster, node)))
-    return Plan.joined([firmware.plan(cluster), *disks, seeds.plan(cluster)])
+    return handlers.san.Rescan(_here(spec)).apply(expect).to_dict()

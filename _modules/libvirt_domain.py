@@ -3,46 +3,29 @@
 Starting and stopping VMs is left to the cluster.
 """
 
-import logging
-from collections.abc import Callable
-from contextlib import closing
 from functools import partial
 from typing import Any
 
-from salt.exceptions import SaltException
-
 from kvmha.core import files, limits
 from kvmha.core.errors import KvmhaError
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.core.secrets import REFERENCE
-from kvmha.jobs.salt_adapter import progress_events
 from kvmha.jobs.salt_adapter.loading import virtual
-from kvmha.jobs.salt_adapter.modules import own_path, unless_as_found, user_errors
-from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.handlers.downloads import Downloads, not_found
-from kvmha.stack.host.homes import housed
+from kvmha.jobs.salt_adapter.modules import own_path, user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.pillar import load_own
-from kvmha.stack.pillar.document import PLANNED, own_document, secret_of, with_passwords
 from kvmha.stack.vms.domain import desired as domain
-from kvmha.stack.vms.domain import desired_xml, system_live, system_offers
+from kvmha.stack.vms.domain import desired_xml, system_offers
 from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain import system_definition as domain_system
-from kvmha.stack.vms.domain.system_contents import Minion
-from kvmha.stack.vms.libvirt import daemons, selinux
-from kvmha.stack.vms.libvirt import desired as libvirt_desired
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.libvirt.configuration import Host, apply_host, observe_host
-from kvmha.stack.vms.running_disks import any_runs
 from kvmha.stack.vms.usage import usage
 
-__grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-__salt__: dict[str, Callable[..., Any]]
 
-log = logging.getLogger(__name__)
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -63,9 +46,7 @@ def plan(spec: dict[str, Any] | None = None, vm: str = "", live: bool = False) -
 
         salt ha-host1 libvirt_domain.plan vm=web1
     """
-    cluster = _load(spec)
-    vm_spec = domain.find(cluster, vm)
-    return domain_system.plan(Runner(), _minion(), cluster, vm_spec, live=live).to_dict()
+    return handlers.domain.Domain(_here(spec), vm, live).plan().to_dict()
 
 
 @user_errors
@@ -100,13 +81,7 @@ def apply(
 
         salt ha-host1 libvirt_domain.apply vm=web1
     """
-    cluster = _load(spec)
-    vm_spec = domain.find(cluster, vm)
-    with closing(Downloads(__salt__, __opts__, vm_spec.name)) as downloads:
-        minion = _minion(downloads.fetch)
-        done = domain_system.apply(Runner(), minion, cluster, vm_spec, expect, live=live)
-    _log_changes(done)
-    return done.to_dict()
+    return handlers.domain.Domain(_here(spec), vm, live).apply(expect).to_dict()
 
 
 @user_errors
@@ -122,8 +97,7 @@ def running_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_domain.running_plan
     """
-    cluster = _load(spec)
-    return (system_live.plan(Libvirt(Runner()), cluster) if any_runs(cluster) else Plan()).to_dict()
+    return handlers.domain.RunningVms(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -143,11 +117,7 @@ def running_apply(spec: dict[str, Any] | None = None, expect: str | None = None)
 
         salt '*' libvirt_domain.running_apply
     """
-    cluster, runner, done = _load(spec), Runner(), Plan()
-    if any_runs(cluster):
-        done = system_live.apply(runner, Libvirt(runner), cluster, __opts__["id"], expect)
-    _log_changes(done)
-    return done.to_dict()
+    return handlers.domain.RunningVms(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -183,7 +153,6 @@ def export(xml: str = "", vm: str = "", text: str = "") -> dict[str, Any]:
 
 
 @user_errors
-@unless_as_found("libvirt")
 def host_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the changes to libvirt's configuration on this node. Changes nothing.
 
@@ -196,9 +165,7 @@ def host_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_domain.host_plan
     """
-    cluster, runner, service = _load(spec), Runner(), _service()
-    own = libvirt_desired.plan(cluster, service, observe_host(runner, service), __opts__["id"])
-    return _after(selinux.plan_policy(runner, cluster), own).to_dict()
+    return handlers.libvirt_host.Settings(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -217,17 +184,7 @@ def host_apply(spec: dict[str, Any] | None = None, expect: str | None = None) ->
 
         salt '*' libvirt_domain.host_apply
     """
-    cluster, runner, service = _load(spec), Runner(), _service()
-    observed = observe_host(runner, service)
-    own = libvirt_desired.plan(cluster, service, observed, __opts__["id"])
-    policy = selinux.plan_policy(runner, cluster)
-    plan = _after(policy, own)
-    plan.refuse_stale(expect)
-    if policy:
-        selinux.apply_policy(runner, cluster)
-    apply_host(runner, cluster, Host(service, __opts__["id"]), observed, own)
-    _log_changes(plan)
-    return plan.to_dict()
+    return handlers.libvirt_host.Settings(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -311,51 +268,9 @@ def heartbeat(spec: dict[str, Any] | None = None, vm: str = "") -> dict[str, Any
 
         salt '*' libvirt_domain.heartbeat vm=web1
     """
-    cluster = _load(spec)
+    cluster = _here(spec).for_libvirt
     vm_spec = domain.find(cluster, vm)
     if vm_spec.heartbeat == "serial":
         size, last_line = domain_system.serial_output(cluster, vm_spec)
         return {"kind": "serial", "value": size, "said": last_line}
     return {"kind": "cpu", "value": usage.cpu_time(vm_spec.name)}
-
-
-def _minion(fetch: Callable[[str], str] = str) -> Minion:
-    percents = partial(progress_events.percents, _progress)
-    deferred = tuple(__pillar__.get(PLANNED, {}).get("deferred", ()))
-    return Minion(__opts__["id"], fetch, _read_text, _progress, percents, deferred)
-
-
-def _read_text(source: str) -> str:
-    """Return a text that the pillar holds itself, among its secrets, or by ``salt://``."""
-    if source.startswith(REFERENCE):
-        return secret_of(__pillar__, source)
-    if not source.startswith("salt://"):
-        return source
-    try:
-        path = __salt__["cp.cache_file"](source)
-    except SaltException as error:
-        raise KvmhaError(f"{source} cannot be fetched: {error}") from None
-    if not path:
-        raise not_found(source)
-    return files.read(path) or ""
-
-
-def _progress(line: str) -> None:
-    progress_events.tell(__salt__, __opts__, line)
-
-
-def _log_changes(plan: Plan) -> None:
-    for change in plan.changes:
-        log.info("done: %s", change.text())
-
-
-def _after(first: Plan, plan: Plan) -> Plan:
-    return Plan.joined([first, plan]) if first else plan
-
-
-def _service() -> str:
-    return daemons.service(Runner(), __grains__)
-
-
-def _load(spec: dict[str, Any] | None) -> ClusterSpec:
-    return housed(load_own(__pillar__, with_passwords(own_document(__pillar__, spec), __pillar__)))

@@ -4,29 +4,16 @@ The nodes' public keys come from the pillar key ``kvmha_ssh``. If no orchestrati
 them, the nodes exchange them through the Salt mine.
 """
 
-import logging
-from collections.abc import Callable
+from functools import partial
 from typing import Any
 
-from kvmha.core.plan import Plan
-from kvmha.core.runner import Runner
-from kvmha.core.serialize import to_dict
-from kvmha.core.wait import eventually
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.pillar import load_own
-from kvmha.stack.vms.libvirt import desired_migration, migration
-from kvmha.stack.vms.libvirt.migration_setup import Setup
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
-__salt__: dict[str, Callable[..., Any]]
-
-log = logging.getLogger(__name__)
-
-_MINE = "kvmha_migration"
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -44,7 +31,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_migration.plan
     """
-    return _plan(load_own(__pillar__, spec))[1].to_dict()
+    return handlers.migration.Trust(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -66,17 +53,8 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' libvirt_migration.apply
     """
-    cluster = load_own(__pillar__, spec)
-    known, plan = _plan(cluster)
-    plan.refuse_stale(expect)
-    if plan:
-        _setup(cluster).apply(known)
-        if f"mine:{_MINE}" in {change.address for change in plan.changes}:
-            _send(cluster)
-        for change in plan.changes:
-            log.info("done: %s", change.text())
-    left = _setup(cluster).plan(known)
-    return {**plan.to_dict(), "left": left.to_dict()}
+    done, left = handlers.migration.Trust(_here(spec)).commit(expect)
+    return {**done.to_dict(), "left": left.to_dict()}
 
 
 @user_errors
@@ -93,45 +71,4 @@ def identity(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_migration.identity
     """
-    return dict(to_dict(_setup(load_own(__pillar__, spec)).identity()) or {})
-
-
-def _plan(cluster: ClusterSpec) -> tuple[dict[str, desired_migration.Identity], Plan]:
-    """Return the published identities of the nodes, and the plan that follows from them."""
-    notes = migration.refuse_unknown_options(Runner(), cluster)
-    name, known = cluster.name_of_minion(__opts__["id"]), __pillar__.get("kvmha_ssh") or {}
-    has_master = __opts__["file_client"] != "local"
-    uses_mine = not known and desired_migration.is_needed(cluster) and has_master
-    keys = desired_migration.identities(_read_mine(cluster) if uses_mine else known)
-    setup = _setup(cluster)
-    plan = setup.plan(keys)
-    if uses_mine:
-        is_new = any(change.address == "tls:certificate" for change in plan.changes)
-        own = None if is_new else setup.identity()
-        missing = desired_migration.sent(f"mine:{_MINE}", keys.get(name), own)
-        plan = Plan((*plan.changes, *missing), plan.base, plan.notes)
-    return keys, plan.noted(*notes)
-
-
-def _send(cluster: ClusterSpec) -> None:
-    """Have the minion send this node's public keys to the master; wait until they are there."""
-    __salt__["mine.send"](_MINE, mine_function="libvirt_migration.identity")
-    name, own = cluster.name_of_minion(__opts__["id"]), identity()
-    problem = (
-        "the master has not received this node's public keys (hint: check that the salt-minion "
-        "service is running)"
-    )
-    eventually(lambda: "" if _read_mine(cluster).get(name) == own else problem, timeout=30)
-
-
-def _read_mine(cluster: ClusterSpec) -> dict[str, Any]:
-    """Return node -> what it has sent of itself; a minion cannot send in the name of another."""
-    names = {node.minion_id: node.name for node in cluster.nodes}
-    mine = __salt__["mine.get"](",".join(names), _MINE, tgt_type="list") or {}
-    return {
-        names[minion]: identity for minion, identity in mine.items() if minion in names and identity
-    }
-
-
-def _setup(cluster: ClusterSpec) -> Setup:
-    return Setup(Runner(), cluster, cluster.name_of_minion(__opts__["id"]))
+    return handlers.migration.Trust(_here(spec)).identity()

@@ -4,19 +4,16 @@ The matching states are ``libvirt_domain.network_defined`` and ``network_absent`
 does not respond because the cluster has not started yet, its systemd sockets are started.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.pillar import load_own
-from kvmha.stack.vms.libvirt import desired_objects
-from kvmha.stack.vms.libvirt import objects as libvirt_objects
-from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__grains__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -36,8 +33,7 @@ def plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_network.plan lan
     """
-    desired = desired_objects.network(load_own(__pillar__, spec), network)
-    return libvirt_objects.plan(Libvirt(Runner()), desired).to_dict()
+    return handlers.libvirt_objects.Network(_here(spec), network).plan().to_dict()
 
 
 @user_errors
@@ -57,11 +53,7 @@ def apply(
 
         salt '*' libvirt_network.apply lan
     """
-    cluster = load_own(__pillar__, spec)
-    libvirt, wake = libvirt_objects.connect(cluster, __grains__)
-    return libvirt_objects.apply(
-        libvirt, desired_objects.network(cluster, network), expect, wake
-    ).to_dict()
+    return handlers.libvirt_objects.Network(_here(spec), network).apply(expect).to_dict()
 
 
 @user_errors
@@ -80,8 +72,7 @@ def absent_plan(network: str, spec: dict[str, Any] | None = None) -> dict[str, A
 
         salt '*' libvirt_network.absent_plan default
     """
-    load_own(__pillar__, spec)
-    return libvirt_objects.plan_absent(Libvirt(Runner()), "network", network).to_dict()
+    return handlers.libvirt_objects.Absent(_here(spec), "network", network).plan().to_dict()
 
 
 @user_errors
@@ -101,5 +92,4 @@ def absent_apply(
 
         salt '*' libvirt_network.absent_apply default
     """
-    libvirt, wake = libvirt_objects.connect(load_own(__pillar__, spec), __grains__)
-    return libvirt_objects.apply_absent(libvirt, "network", network, expect, wake).to_dict()
+    return handlers.libvirt_objects.Absent(_here(spec), "network", network).apply(expect).to_dict()

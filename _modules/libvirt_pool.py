@@ -4,19 +4,16 @@ The matching states are in ``libvirt_domain``. If libvirt does not respond becau
 has not started yet, its systemd sockets are started.
 """
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.pillar import load_own
-from kvmha.stack.vms.libvirt import desired_objects
-from kvmha.stack.vms.libvirt import objects as libvirt_objects
-from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__grains__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -33,8 +30,7 @@ def plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' libvirt_pool.plan images
     """
-    desired = desired_objects.pool(load_own(__pillar__, spec), pool)
-    return libvirt_objects.plan(Libvirt(Runner()), desired).to_dict()
+    return handlers.libvirt_objects.Pool(_here(spec), pool).plan().to_dict()
 
 
 @user_errors
@@ -56,11 +52,7 @@ def apply(
 
         salt '*' libvirt_pool.apply images
     """
-    cluster = load_own(__pillar__, spec)
-    libvirt, wake = libvirt_objects.connect(cluster, __grains__)
-    return libvirt_objects.apply(
-        libvirt, desired_objects.pool(cluster, pool), expect, wake
-    ).to_dict()
+    return handlers.libvirt_objects.Pool(_here(spec), pool).apply(expect).to_dict()
 
 
 @user_errors
@@ -79,8 +71,7 @@ def absent_plan(pool: str, spec: dict[str, Any] | None = None) -> dict[str, Any]
 
         salt '*' libvirt_pool.absent_plan old
     """
-    load_own(__pillar__, spec)
-    return libvirt_objects.plan_absent(Libvirt(Runner()), "pool", pool).to_dict()
+    return handlers.libvirt_objects.Absent(_here(spec), "pool", pool).plan().to_dict()
 
 
 @user_errors
@@ -100,8 +91,7 @@ def absent_apply(
 
         salt '*' libvirt_pool.absent_apply old
     """
-    libvirt, wake = libvirt_objects.connect(load_own(__pillar__, spec), __grains__)
-    return libvirt_objects.apply_absent(libvirt, "pool", pool, expect, wake).to_dict()
+    return handlers.libvirt_objects.Absent(_here(spec), "pool", pool).apply(expect).to_dict()
 
 
 @user_errors
@@ -118,8 +108,7 @@ def volume_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[str, An
 
         salt '*' libvirt_pool.volume_plan images/seed.qcow2
     """
-    desired = desired_objects.volume(load_own(__pillar__, spec), volume)
-    return libvirt_objects.plan_volume(Libvirt(Runner()), *desired).to_dict()
+    return handlers.libvirt_objects.Volume(_here(spec), volume).plan().to_dict()
 
 
 @user_errors
@@ -139,8 +128,7 @@ def volume_apply(
 
         salt '*' libvirt_pool.volume_apply images/seed.qcow2
     """
-    desired = desired_objects.volume(load_own(__pillar__, spec), volume)
-    return libvirt_objects.apply_volume(Libvirt(Runner()), *desired, expect).to_dict()
+    return handlers.libvirt_objects.Volume(_here(spec), volume).apply(expect).to_dict()
 
 
 @user_errors
@@ -160,9 +148,7 @@ def volume_absent_plan(volume: str, spec: dict[str, Any] | None = None) -> dict[
 
         salt '*' libvirt_pool.volume_absent_plan images/old.raw
     """
-    cluster = load_own(__pillar__, spec)
-    desired = desired_objects.volume(cluster, volume)
-    return libvirt_objects.plan_volume_absent(Libvirt(Runner()), cluster, *desired).to_dict()
+    return handlers.libvirt_objects.AbsentVolume(_here(spec), volume).plan().to_dict()
 
 
 @user_errors
@@ -182,7 +168,4 @@ def volume_absent_apply(
 
         salt '*' libvirt_pool.volume_absent_apply images/old.raw
     """
-    cluster = load_own(__pillar__, spec)
-    desired = desired_objects.volume(cluster, volume)
-    libvirt = Libvirt(Runner())
-    return libvirt_objects.apply_volume_absent(libvirt, cluster, *desired, expect).to_dict()
+    return handlers.libvirt_objects.AbsentVolume(_here(spec), volume).apply(expect).to_dict()

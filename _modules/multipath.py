@@ -1,15 +1,17 @@
 """Manage multipath, which combines several paths to a disk into one device."""
 
+from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.pillar import load_own
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.storage.multipath import multipath
 
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -29,7 +31,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' multipath.plan
     """
-    return multipath.plan(Runner(), load_own(__pillar__, spec)).to_dict()
+    return handlers.san.Multipath(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -48,9 +50,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt ha-host1 multipath.apply
     """
-    cluster, runner = load_own(__pillar__, spec), Runner()
-    plan = multipath.plan(runner, cluster)
-    return plan.carry_out(expect, lambda: multipath.apply(runner, cluster, plan)).to_dict()
+    return handlers.san.Multipath(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors

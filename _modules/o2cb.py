@@ -3,12 +3,15 @@
 For a cluster without Pacemaker, ``spec`` contains only ``cluster``, ``nodes`` and ``storage``.
 """
 
+from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
 from kvmha.model.storage_part import HasStorage
+from kvmha.stack import handlers
 from kvmha.stack.host import platforms
 from kvmha.stack.pillar import load_storage
 from kvmha.stack.pillar.document import own_document
@@ -17,6 +20,7 @@ from kvmha.stack.storage.ocfs2 import o2cb
 __grains__: dict[str, Any]
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -34,7 +38,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' o2cb.plan
     """
-    return o2cb.plan_files(Runner(), _load(spec), _config()).to_dict()
+    return handlers.filesystems.O2cbFiles(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -53,7 +57,7 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt '*' o2cb.apply
     """
-    return o2cb.apply_files(Runner(), _load(spec), _config(), expect).to_dict()
+    return handlers.filesystems.O2cbFiles(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -72,7 +76,7 @@ def online_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' o2cb.online_plan
     """
-    return o2cb.plan_online(Runner(), _load(spec)).to_dict()
+    return handlers.filesystems.O2cbOnline(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -89,7 +93,7 @@ def online_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' o2cb.online_apply
     """
-    return o2cb.apply_online(Runner(), _load(spec), expect).to_dict()
+    return handlers.filesystems.O2cbOnline(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors

@@ -6,20 +6,19 @@ For a cluster without Pacemaker, ``spec`` contains only ``cluster``, ``nodes`` a
 from functools import partial
 from typing import Any
 
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
 from kvmha.model.storage_part import HasStorage
-from kvmha.stack.host import platforms
+from kvmha.stack import handlers
 from kvmha.stack.pillar import load_storage
 from kvmha.stack.pillar.document import own_document
-from kvmha.stack.storage import on_volume
 from kvmha.stack.storage.ocfs2 import mounts, ocfs2
 
-__grains__: dict[str, Any]
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -40,7 +39,7 @@ def plan(filesystem: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 ocfs2.plan vmstore
     """
-    return on_volume.plan(Runner(), _load(spec), filesystem, ocfs2.plan_format).to_dict()
+    return handlers.filesystems.Ocfs2(_here(spec), filesystem).plan().to_dict()
 
 
 @user_errors
@@ -63,9 +62,7 @@ def apply(
 
         salt ha-host1 ocfs2.apply vmstore
     """
-    return on_volume.apply(
-        Runner(), _load(spec), filesystem, partial(ocfs2.apply_format, expect=expect)
-    ).to_dict()
+    return handlers.filesystems.Ocfs2(_here(spec), filesystem).apply(expect).to_dict()
 
 
 @user_errors
@@ -84,7 +81,7 @@ def stack_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' ocfs2.stack_plan
     """
-    return _stack_plan(spec).to_dict()
+    return handlers.filesystems.PacemakerStack(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -101,9 +98,7 @@ def stack_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -
 
         salt '*' ocfs2.stack_apply
     """
-    if _load(spec).storage.ocfs2_stack != "pcmk":
-        return _stack_plan(spec).to_dict()
-    return ocfs2.apply_stack(Runner(), _config(), expect).to_dict()
+    return handlers.filesystems.PacemakerStack(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -165,14 +160,6 @@ def status(spec: dict[str, Any] | None = None) -> dict[str, Any]:
         salt '*' ocfs2.status
     """
     return ocfs2.status(Runner(), _load(spec))
-
-
-def _stack_plan(spec: dict[str, Any] | None) -> Plan:
-    return ocfs2.plan_stack(_config()) if _load(spec).storage.ocfs2_stack == "pcmk" else Plan()
-
-
-def _config() -> str:
-    return platforms.for_grains(__grains__).o2cb_config
 
 
 def _load(spec: dict[str, Any] | None) -> HasStorage:

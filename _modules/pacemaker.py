@@ -6,39 +6,26 @@ the minion's pillar is used. ``plan`` and ``apply`` also accept an export.
 ``cib_file`` (str) is a file to use instead of the live CIB, and works only with ``salt-call``.
 """
 
-from collections.abc import Callable, Mapping
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from kvmha.core.allowance import Allowance
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import milliseconds
-from kvmha.jobs.salt_adapter import progress_events
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import disruptive, own_path, user_errors
-from kvmha.model import timeouts
-from kvmha.model.part import is_part
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 from kvmha.stack.fencing import fencer
-from kvmha.stack.fencing.guard import refuse_unsafe
-from kvmha.stack.handlers import desired_cib, waiting_vms
-from kvmha.stack.handlers.cluster_cib import of_cluster
-from kvmha.stack.host import platforms
 from kvmha.stack.pacemaker import pacemaker
-from kvmha.stack.pillar import allowance, load, load_own
-from kvmha.stack.pillar.document import PLANNED, own_document, secrets_of
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.pillar import load_own
+from kvmha.stack.pillar.document import secrets_of
 from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources import system_removal as removal
-from kvmha.stack.resources.agents import system_switch
 from kvmha.stack.resources.system_retries import status_and_limits
 
-__grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
-__salt__: dict[str, Callable[..., Any]]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -70,23 +57,11 @@ def plan(
 
         salt ha-host1 pacemaker.plan
     """
-    runner, cib_file = Runner(), own_path(__opts__, cib_file)
-    document = own_document(__pillar__, spec)
-    desired = desired_cib.of_document(__pillar__, __grains__, document, part)
-    desired = replace(desired, shorten_wait=True) if shorten_wait else desired
-    losses = losses and part == "vms" and _counts(document)
-    changes = resources.plan(runner, desired, cib_file, losses=losses)
-    if changes and part == "vms" and not cib_file and not is_part(document):
-        cluster = load_own(__pillar__, document)
-        busy = waiting_vms.new_and_busy(cluster, changes)
-        if busy:
-            rest = desired_cib.without(__pillar__, __grains__, cluster, busy)
-            changes = resources.plan(
-                runner, replace(rest, shorten_wait=shorten_wait), losses=losses
-            )
-    has_timeouts = part == "fencing" and not is_part(document)
-    notes = timeouts.cluster_notes(load(document)) if has_timeouts else ()
-    return changes.noted(*notes).to_dict()
+    path = own_path(__opts__, cib_file)
+    cib = handlers.cib.Cib(
+        _here(spec), part, cib_file=path, losses=losses, shorten_wait=shorten_wait
+    )
+    return cib.plan().to_dict()
 
 
 @user_errors
@@ -102,8 +77,7 @@ def unmanaged(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt ha-host1 pacemaker.unmanaged
     """
-    desired = desired_cib.of_document(__pillar__, __grains__, spec, "vms")
-    return list(resources_system.unmanaged(Runner(), desired))
+    return handlers.cib.unmanaged(_here(spec))
 
 
 @user_errors
@@ -119,7 +93,7 @@ def capacity(cib_file: str | None = None) -> dict[str, list[str]]:
 
         salt ha-host1 pacemaker.capacity
     """
-    return resources.losses(Runner(), own_path(__opts__, cib_file))
+    return resources_system.losses(Runner(), own_path(__opts__, cib_file))
 
 
 @user_errors
@@ -159,38 +133,9 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt ha-host1 pacemaker.apply part=fencing
     """
-    runner, seconds = Runner(), milliseconds(settle, unit="s") / 1000
-    cib_file = own_path(__opts__, cib_file)
-    allowed = Allowance.from_pillar("data_loss" if allow is None else allow) | allowance(__pillar__)
-    if part == "vms" and not cib_file:
-        desired, waiting = desired_cib.startable(__pillar__, __grains__, spec)
-        desired = waiting_vms.staying(runner, desired, __pillar__.get(PLANNED, {}).get("moves"))
-    else:
-        desired, waiting = desired_cib.of_document(__pillar__, __grains__, spec, part), ()
-    desired = replace(desired, shorten_wait=shorten_wait)
-    switch = None if cib_file else partial(system_switch.apply, runner, desired, _progress)
-
-    def check(todo: Plan) -> None:
-        document = own_document(__pillar__, spec)
-        if todo and part == "vms" and not cib_file and not is_part(document):
-            waiting_vms.spare_busy(load_own(__pillar__, document), todo)
-        if todo and PLANNED not in __pillar__ and not cib_file and not is_part(document):
-            config = platforms.for_grains(__grains__).sbd_config
-            refuse_unsafe(runner, load_own(__pillar__, document), desired, todo, config)
-
-    done, left = resources.apply(
-        runner,
-        desired,
-        expect,
-        cib_file,
-        allowed,
-        switch_agents=switch,
-        check=check,
-        on_progress=_progress,
-    )
-    done = done.noted(*(f"{vm} gets no resource: its files are not ready" for vm in waiting))
-    if done and seconds:
-        pacemaker.settle(runner, seconds, _progress)
+    seconds, path = milliseconds(settle, unit="s") / 1000, own_path(__opts__, cib_file)
+    cib = handlers.cib.Cib(_here(spec), part, cib_file=path, shorten_wait=shorten_wait)
+    done, left = cib.commit(expect, "data_loss" if allow is None else allow, seconds)
     return {**done.to_dict(), "left": left.to_dict()}
 
 
@@ -209,7 +154,7 @@ def vm_absent_plan(vm: str, spec: dict[str, Any] | None = None) -> dict[str, Any
 
         salt ha-host1 pacemaker.vm_absent_plan ap1
     """
-    return _removal(spec, vm).plan.to_dict()
+    return handlers.cib.AbsentVm(_here(spec), vm).plan().to_dict()
 
 
 @user_errors
@@ -231,9 +176,7 @@ def vm_absent_apply(
 
         salt ha-host1 pacemaker.vm_absent_apply ap1 expect=2f1c33a07c1b94ee
     """
-    todo = _removal(spec, vm)
-    todo.plan.refuse_stale(expect)
-    return (removal.remove_vms(Runner(), todo, _progress) if todo.plan else todo.plan).to_dict()
+    return handlers.cib.AbsentVm(_here(spec), vm).apply(expect).to_dict()
 
 
 @user_errors
@@ -299,10 +242,7 @@ def marks(spec: dict[str, Any] | None = None, cib_file: str | None = None) -> li
 
         salt ha-host1 pacemaker.marks
     """
-    document = own_document(__pillar__, spec)
-    runner, cib_file = Runner(), own_path(__opts__, cib_file)
-    desired = desired_cib.of_document(__pillar__, __grains__, document, "vms") if document else None
-    return resources_system.marks(runner, desired, cib_file)
+    return handlers.cib.marks(_here(spec), own_path(__opts__, cib_file))
 
 
 @user_errors
@@ -359,24 +299,3 @@ def fencing_answers(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """
     names = [node.name for node in load_own(__pillar__, spec).nodes]
     return fencer.answers(Runner(), names)
-
-
-def _progress(line: str) -> None:
-    progress_events.tell(__salt__, __opts__, line)
-
-
-def _removal(spec: dict[str, Any] | None, vm: str) -> removal.Removal:
-    """A deployment has shown the removal of all absent VMs, so its first step takes them all."""
-    cluster = load_own(__pillar__, spec)
-    former, others = (
-        removal.former(cluster, vm),
-        allowance(__pillar__) if PLANNED in __pillar__ else None,
-    )
-    desired = of_cluster(__pillar__, __grains__, cluster, "vms")
-    return removal.plan_vm(Runner(), cluster, former, desired, others)
-
-
-def _counts(spec: Mapping[str, Any] | None) -> bool:
-    """Tell whether the pillar has the cluster count what hosts have."""
-    document = own_document(__pillar__, spec)
-    return not is_part(document) and load(document).placement.counts

@@ -1,23 +1,24 @@
 """Manage SBD, which fences nodes with a watchdog and poison pills on shared disks."""
 
+from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
-from kvmha.jobs.salt_adapter.modules import disruptive, unless_as_found, user_errors
-from kvmha.stack.fencing import guard, sbd, watchdog_reset
-from kvmha.stack.host import host, platforms
+from kvmha.jobs.salt_adapter.modules import disruptive, user_errors
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
+from kvmha.stack.fencing import sbd, watchdog_reset
+from kvmha.stack.host import host
 from kvmha.stack.pillar import load_own
-from kvmha.stack.pillar.document import PLANNED
 
-__grains__: dict[str, Any]
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
-@unless_as_found("sbd")
 def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the SBD configuration of this node. Changes nothing.
 
@@ -37,7 +38,7 @@ def plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' sbd.plan
     """
-    return sbd.plan_node(Runner(), load_own(__pillar__, spec), _config()).to_dict()
+    return handlers.sbd.Settings(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -56,14 +57,10 @@ def apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict
 
         salt ha-host1 sbd.apply
     """
-    cluster = load_own(__pillar__, spec)
-    if PLANNED not in __pillar__:
-        guard.refuse_other_disks(cluster, _config())
-    return sbd.apply_node(Runner(), cluster, _config(), expect).to_dict()
+    return handlers.sbd.Settings(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
-@unless_as_found("sbd")
 def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the initialization of the SBD disks. Changes nothing.
 
@@ -80,7 +77,7 @@ def device_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 sbd.device_plan
     """
-    return sbd.plan_devices(Runner(), load_own(__pillar__, spec)).to_dict()
+    return handlers.sbd.Headers(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -99,7 +96,7 @@ def device_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt ha-host1 sbd.device_apply
     """
-    return sbd.apply_devices(Runner(), load_own(__pillar__, spec), expect).to_dict()
+    return handlers.sbd.Headers(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -184,7 +181,3 @@ def test_watchdog(node: str, spec: dict[str, Any] | None = None) -> None:
     """
     cluster = load_own(__pillar__, spec)
     watchdog_reset.reset(Runner(), cluster, node, cluster.name_of_minion(__opts__["id"]))
-
-
-def _config() -> str:
-    return platforms.for_grains(__grains__).sbd_config

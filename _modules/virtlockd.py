@@ -1,18 +1,15 @@
 """Manage the lockspace: the directory on a shared filesystem that holds virtlockd's leases."""
 
+from functools import partial
 from typing import Any
 
-from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.stack.pillar import load_own
-from kvmha.stack.vms.leases import leases
-from kvmha.stack.vms.libvirt import daemons
+from kvmha.jobs.salt_adapter.step_context import step_context
+from kvmha.stack import handlers
 
-__grains__: dict[str, Any]
-__opts__: dict[str, Any]
-__pillar__: dict[str, Any]
 __virtual__ = virtual(globals())
+_here = partial(step_context, globals())
 
 
 @user_errors
@@ -28,7 +25,7 @@ def lockspace_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 virtlockd.lockspace_plan
     """
-    return leases.plan_lockspace(load_own(__pillar__, spec)).to_dict()
+    return handlers.leases.Lockspace(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -49,12 +46,7 @@ def lockspace_apply(
 
         salt ha-host1 virtlockd.lockspace_apply
     """
-    cluster = load_own(__pillar__, spec)
-    plan = leases.plan_lockspace(cluster)
-    plan.refuse_stale(expect)
-    if plan:
-        leases.apply_lockspace(Runner(), cluster)
-    return plan.to_dict()
+    return handlers.leases.Lockspace(_here(spec)).apply(expect).to_dict()
 
 
 @user_errors
@@ -70,8 +62,7 @@ def leases_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt '*' virtlockd.leases_plan
     """
-    cluster = load_own(__pillar__, spec)
-    return leases.plan_host(cluster, cluster.name_of_minion(__opts__["id"])).to_dict()
+    return handlers.leases.HostLeases(_here(spec)).plan().to_dict()
 
 
 @user_errors
@@ -88,10 +79,4 @@ def leases_apply(spec: dict[str, Any] | None = None, expect: str | None = None) 
 
         salt '*' virtlockd.leases_apply
     """
-    cluster, runner = load_own(__pillar__, spec), Runner()
-    node = cluster.name_of_minion(__opts__["id"])
-    plan = leases.plan_host(cluster, node)
-    plan.refuse_stale(expect)
-    if plan:
-        leases.apply_host(runner, cluster, node, daemons.service(runner, __grains__))
-    return plan.to_dict()
+    return handlers.leases.HostLeases(_here(spec)).apply(expect).to_dict()

@@ -24,7 +24,9 @@ def configured(
         LVM locking is configured:
           clvm.configured: []
     """
-    return converged(__salt__, __opts__, name, "clvm.config_plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "clvm.config_plan", "clvm.config_apply", spec, allow=allow
+    )
 
 
 def vg_created(
@@ -46,7 +48,9 @@ def vg_created(
             - vg: vg-vms
     """
     group = vg or name
-    return converged(__salt__, __opts__, name, "clvm.vg_plan", group, spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "clvm.vg_plan", "clvm.vg_apply", group, spec, allow=allow
+    )
 
 
 def lv_present(
@@ -106,8 +110,12 @@ def sizes_current(
         Active volumes have the desired size:
           clvm.sizes_current: []
     """
-    return converged(__salt__, __opts__, name, "clvm.held_plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "clvm.held_plan", "clvm.held_apply", spec, allow=allow
+    )
 
 
 def _volume(name: str, lv: str | None, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:
-    return converged(__salt__, __opts__, name, "clvm.lv_plan", lv, spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "clvm.lv_plan", "clvm.lv_apply", lv, spec, allow=allow
+    )

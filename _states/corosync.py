@@ -32,7 +32,9 @@ def managed(
         corosync is configured:
           corosync.managed: []
     """
-    return converged(__salt__, __opts__, name, "corosync.plan", spec, path=path, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "corosync.plan", "corosync.apply", spec, path=path, allow=allow
+    )
 
 
 def authkey_managed(
@@ -53,7 +55,15 @@ def authkey_managed(
         The corosync key is installed:
           corosync.authkey_managed: []
     """
-    return converged(__salt__, __opts__, name, "corosync.authkey_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "corosync.authkey_plan",
+        "corosync.authkey_apply",
+        spec,
+        allow=allow,
+    )
 
 
 def reloaded(
@@ -71,4 +81,12 @@ def reloaded(
         corosync has loaded its configuration:
           corosync.reloaded: []
     """
-    return converged(__salt__, __opts__, name, "corosync.running_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "corosync.running_plan",
+        "corosync.running_apply",
+        spec,
+        allow=allow,
+    )

@@ -33,4 +33,6 @@ def formatted(
             - filesystem: data
     """
     target = filesystem or name
-    return converged(__salt__, __opts__, name, "filesystem.plan", target, spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "filesystem.plan", "filesystem.apply", target, spec, allow=allow
+    )

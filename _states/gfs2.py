@@ -33,4 +33,4 @@ def formatted(
             - filesystem: data
     """
     target = filesystem or name
-    return converged(__salt__, __opts__, name, "gfs2.plan", target, spec, allow=allow)
+    return converged(__salt__, __opts__, name, "gfs2.plan", "gfs2.apply", target, spec, allow=allow)

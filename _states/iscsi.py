@@ -27,7 +27,7 @@ def logged_in(
         iSCSI sessions are open:
           iscsi.logged_in: []
     """
-    return converged(__salt__, __opts__, name, "iscsi.plan", spec, allow=allow)
+    return converged(__salt__, __opts__, name, "iscsi.plan", "iscsi.apply", spec, allow=allow)
 
 
 def logged_out(
@@ -47,4 +47,13 @@ def logged_out(
           iscsi.logged_out
     """
     iqn = target or name
-    return converged(__salt__, __opts__, name, "iscsi.logout_plan", iqn, portals, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "iscsi.logout_plan",
+        "iscsi.logout_apply",
+        iqn,
+        portals,
+        allow=allow,
+    )

@@ -46,7 +46,9 @@ def packages_installed(
         The cluster's packages are installed:
           kvmha.packages_installed: []
     """
-    return _converged(name, "kvmha.packages", spec, allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha.packages_plan", "kvmha.packages_apply", spec, allow=allow
+    )
 
 
 def names_managed(
@@ -59,7 +61,9 @@ def names_managed(
         The hosts file lists all nodes:
           kvmha.names_managed: []
     """
-    return _converged(name, "kvmha.names", spec, allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha.names_plan", "kvmha.names_apply", spec, allow=allow
+    )
 
 
 def time_managed(
@@ -72,7 +76,9 @@ def time_managed(
         Time servers are configured:
           kvmha.time_managed: []
     """
-    return _converged(name, "kvmha.time", spec, allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha.time_plan", "kvmha.time_apply", spec, allow=allow
+    )
 
 
 def firewall_managed(
@@ -85,7 +91,9 @@ def firewall_managed(
         The firewall allows cluster traffic:
           kvmha.firewall_managed: []
     """
-    return _converged(name, "kvmha.firewall", spec, allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha.firewall_plan", "kvmha.firewall_apply", spec, allow=allow
+    )
 
 
 def services_running(
@@ -98,7 +106,9 @@ def services_running(
         The cluster runs on this node:
           kvmha.services_running: []
     """
-    return _converged(name, "kvmha.services", spec, allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha.services_plan", "kvmha.services_apply", spec, allow=allow
+    )
 
 
 @when_due
@@ -396,10 +406,6 @@ def recorded(name: str) -> dict[str, Any]:
             - order: last
     """
     return end_record(name, globals().get("__running__", {}))
-
-
-def _converged(name: str, noun: str, spec: dict[str, Any] | None, allow: str) -> dict[str, Any]:
-    return converged(__salt__, __opts__, name, f"{noun}_plan", spec, allow=allow)
 
 
 def _say(text: str) -> None:

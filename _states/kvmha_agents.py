@@ -23,4 +23,6 @@ def installed(
         Resource agents are installed:
           kvmha_agents.installed: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_agents.plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha_agents.plan", "kvmha_agents.apply", spec, allow=allow
+    )

@@ -46,7 +46,15 @@ def nodes_forgotten(
         Former nodes are removed from Pacemaker and SBD:
           kvmha_maintenance.nodes_forgotten: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_maintenance.forget_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "kvmha_maintenance.forget_plan",
+        "kvmha_maintenance.forget_apply",
+        spec,
+        allow=allow,
+    )
 
 
 @when_due

@@ -24,4 +24,6 @@ def recorded(
         The memory for VMs is recorded:
           kvmha_memory.recorded: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_memory.plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha_memory.plan", "kvmha_memory.apply", spec, allow=allow
+    )

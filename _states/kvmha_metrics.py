@@ -22,4 +22,6 @@ def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
         Prometheus metrics are configured:
           kvmha_metrics.managed: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_metrics.plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha_metrics.plan", "kvmha_metrics.apply", spec, allow=allow
+    )

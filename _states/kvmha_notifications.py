@@ -21,4 +21,12 @@ def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
         Notifications are configured:
           kvmha_notifications.managed: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_notifications.plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "kvmha_notifications.plan",
+        "kvmha_notifications.apply",
+        spec,
+        allow=allow,
+    )

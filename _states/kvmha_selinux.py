@@ -24,4 +24,6 @@ def labelled(
         The filesystems are labelled for libvirt:
           kvmha_selinux.labelled: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_selinux.plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "kvmha_selinux.plan", "kvmha_selinux.apply", spec, allow=allow
+    )

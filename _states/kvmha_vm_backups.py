@@ -23,4 +23,12 @@ def scheduled(
         VM backups are scheduled:
           kvmha_vm_backups.scheduled: []
     """
-    return converged(__salt__, __opts__, name, "kvmha_vm_backups.plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "kvmha_vm_backups.plan",
+        "kvmha_vm_backups.apply",
+        spec,
+        allow=allow,
+    )

@@ -22,7 +22,9 @@ def current(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
         Move and grow VM disks:
           libvirt_disk.current: []
     """
-    return converged(__salt__, __opts__, name, "libvirt_disk.plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "libvirt_disk.plan", "libvirt_disk.apply", spec, allow=allow
+    )
 
 
 def rescanned(
@@ -38,4 +40,12 @@ def rescanned(
         Rescan LUNs:
           libvirt_disk.rescanned: []
     """
-    return converged(__salt__, __opts__, name, "libvirt_disk.rescan_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_disk.rescan_plan",
+        "libvirt_disk.rescan_apply",
+        spec,
+        allow=allow,
+    )

@@ -38,7 +38,15 @@ def defined(
             - vm: web1
     """
     return converged(
-        __salt__, __opts__, name, "libvirt_domain.plan", spec, vm or name, live=live, allow=allow
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_domain.plan",
+        "libvirt_domain.apply",
+        spec,
+        vm or name,
+        live=live,
+        allow=allow,
     )
 
 
@@ -57,7 +65,15 @@ def running_updated(
         Change running VMs:
           libvirt_domain.running_updated: []
     """
-    return converged(__salt__, __opts__, name, "libvirt_domain.running_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_domain.running_plan",
+        "libvirt_domain.running_apply",
+        spec,
+        allow=allow,
+    )
 
 
 def host_managed(
@@ -75,7 +91,15 @@ def host_managed(
         libvirt leaves the virtual machines to the cluster:
           libvirt_domain.host_managed: []
     """
-    return converged(__salt__, __opts__, name, "libvirt_domain.host_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_domain.host_plan",
+        "libvirt_domain.host_apply",
+        spec,
+        allow=allow,
+    )
 
 
 @user_errors
@@ -117,7 +141,16 @@ def network_defined(
         lan:
           libvirt_domain.network_defined: []
     """
-    return _converge_object("libvirt_network.", name, network or name, spec, allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_network.plan",
+        "libvirt_network.apply",
+        network or name,
+        spec,
+        allow=allow,
+    )
 
 
 def network_absent(
@@ -139,7 +172,16 @@ def network_absent(
         default:
           libvirt_domain.network_absent: []
     """
-    return _converge_object("libvirt_network.absent_", name, network or name, spec, allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_network.absent_plan",
+        "libvirt_network.absent_apply",
+        network or name,
+        spec,
+        allow=allow,
+    )
 
 
 def pool_defined(
@@ -159,7 +201,16 @@ def pool_defined(
         images:
           libvirt_domain.pool_defined: []
     """
-    return _converge_object("libvirt_pool.", name, pool or name, spec, allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_pool.plan",
+        "libvirt_pool.apply",
+        pool or name,
+        spec,
+        allow=allow,
+    )
 
 
 def pool_absent(
@@ -178,7 +229,16 @@ def pool_absent(
         old:
           libvirt_domain.pool_absent: []
     """
-    return _converge_object("libvirt_pool.absent_", name, pool or name, spec, allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_pool.absent_plan",
+        "libvirt_pool.absent_apply",
+        pool or name,
+        spec,
+        allow=allow,
+    )
 
 
 def volume_present(
@@ -197,7 +257,16 @@ def volume_present(
         images/seed.qcow2:
           libvirt_domain.volume_present: []
     """
-    return _converge_object("libvirt_pool.volume_", name, volume or name, spec, allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_pool.volume_plan",
+        "libvirt_pool.volume_apply",
+        volume or name,
+        spec,
+        allow=allow,
+    )
 
 
 def volume_absent(
@@ -216,11 +285,13 @@ def volume_absent(
         images/old.raw:
           libvirt_domain.volume_absent: []
     """
-    return _converge_object("libvirt_pool.volume_absent_", name, volume or name, spec, allow)
-
-
-def _converge_object(
-    functions: str, name: str, target: str, spec: dict[str, Any] | None, allow: str
-) -> dict[str, Any]:
-    """Converge one object by ``plan`` and ``apply``; ``functions`` is how their names begin."""
-    return converged(__salt__, __opts__, name, f"{functions}plan", target, spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "libvirt_pool.volume_absent_plan",
+        "libvirt_pool.volume_absent_apply",
+        volume or name,
+        spec,
+        allow=allow,
+    )

@@ -25,7 +25,9 @@ def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
         Multipath is configured:
           multipath.managed: []
     """
-    return converged(__salt__, __opts__, name, "multipath.plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "multipath.plan", "multipath.apply", spec, allow=allow
+    )
 
 
 def alias_absent(name: str, alias: str | None = None, allow: str = "reload") -> dict[str, Any]:
@@ -40,4 +42,12 @@ def alias_absent(name: str, alias: str | None = None, allow: str = "reload") -> 
           multipath.alias_absent
     """
     target = alias or name
-    return converged(__salt__, __opts__, name, "multipath.alias_absent_plan", target, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "multipath.alias_absent_plan",
+        "multipath.alias_absent_apply",
+        target,
+        allow=allow,
+    )

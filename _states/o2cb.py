@@ -22,7 +22,7 @@ def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
         o2cb is configured:
           o2cb.managed: []
     """
-    return converged(__salt__, __opts__, name, "o2cb.plan", spec, allow=allow)
+    return converged(__salt__, __opts__, name, "o2cb.plan", "o2cb.apply", spec, allow=allow)
 
 
 def online(name: str, spec: dict[str, Any] | None = None, allow: str = "reload") -> dict[str, Any]:
@@ -40,7 +40,9 @@ def online(name: str, spec: dict[str, Any] | None = None, allow: str = "reload")
             - require:
               - o2cb: o2cb is configured
     """
-    return converged(__salt__, __opts__, name, "o2cb.online_plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "o2cb.online_plan", "o2cb.online_apply", spec, allow=allow
+    )
 
 
 def absent(
@@ -56,4 +58,6 @@ def absent(
         This node has left the o2cb cluster:
           o2cb.absent: []
     """
-    return converged(__salt__, __opts__, name, "o2cb.absent_plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "o2cb.absent_plan", "o2cb.absent_apply", spec, allow=allow
+    )

@@ -33,7 +33,9 @@ def formatted(
             - filesystem: vmstore
     """
     target = filesystem or name
-    return converged(__salt__, __opts__, name, "ocfs2.plan", target, spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "ocfs2.plan", "ocfs2.apply", target, spec, allow=allow
+    )
 
 
 def stack_ready(
@@ -49,7 +51,9 @@ def stack_ready(
         OCFS2 uses the Pacemaker stack:
           ocfs2.stack_ready: []
     """
-    return converged(__salt__, __opts__, name, "ocfs2.stack_plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "ocfs2.stack_plan", "ocfs2.stack_apply", spec, allow=allow
+    )
 
 
 def mounted(
@@ -105,5 +109,13 @@ def _mount(
     name: str, filesystem: str | None, spec: dict[str, Any] | None, allow: str, *, mounted: bool
 ) -> dict[str, Any]:
     return converged(
-        __salt__, __opts__, name, "ocfs2.mount_plan", filesystem, spec, mounted=mounted, allow=allow
+        __salt__,
+        __opts__,
+        name,
+        "ocfs2.mount_plan",
+        "ocfs2.mount_apply",
+        filesystem,
+        spec,
+        mounted=mounted,
+        allow=allow,
     )

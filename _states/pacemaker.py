@@ -73,5 +73,12 @@ def vm_absent(
             - vm: ap1
     """
     return converged(
-        __salt__, __opts__, name, "pacemaker.vm_absent_plan", vm or name, spec, allow=allow
+        __salt__,
+        __opts__,
+        name,
+        "pacemaker.vm_absent_plan",
+        "pacemaker.vm_absent_apply",
+        vm or name,
+        spec,
+        allow=allow,
     )

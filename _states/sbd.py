@@ -27,7 +27,7 @@ def managed(name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
         SBD is ready to start with the cluster:
           sbd.managed: []
     """
-    return converged(__salt__, __opts__, name, "sbd.plan", spec, allow=allow)
+    return converged(__salt__, __opts__, name, "sbd.plan", "sbd.apply", spec, allow=allow)
 
 
 def initialized(
@@ -46,7 +46,9 @@ def initialized(
         SBD disks are initialized:
           sbd.initialized: []
     """
-    return converged(__salt__, __opts__, name, "sbd.device_plan", spec, allow=allow)
+    return converged(
+        __salt__, __opts__, name, "sbd.device_plan", "sbd.device_apply", spec, allow=allow
+    )
 
 
 def header_present(

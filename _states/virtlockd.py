@@ -27,7 +27,15 @@ def lockspace_made(
         Create the lockspace:
           virtlockd.lockspace_made: []
     """
-    return converged(__salt__, __opts__, name, "virtlockd.lockspace_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "virtlockd.lockspace_plan",
+        "virtlockd.lockspace_apply",
+        spec,
+        allow=allow,
+    )
 
 
 def leases_moved(
@@ -43,4 +51,12 @@ def leases_moved(
         Move the leases:
           virtlockd.leases_moved: []
     """
-    return converged(__salt__, __opts__, name, "virtlockd.leases_plan", spec, allow=allow)
+    return converged(
+        __salt__,
+        __opts__,
+        name,
+        "virtlockd.leases_plan",
+        "virtlockd.leases_apply",
+        spec,
+        allow=allow,
+    )

@@ -44,6 +44,8 @@ DECISIONS = """
     operations/cluster/watch/frame operations/cluster/watch/watch operations/vm/adoption/verdict
     operations/vm/migration/joining operations/vm/rename/substitution
 """.split()  # noqa: SIM905
+# The table of steps names the handlers that do I/O, and calls none of them.
+TABLE = "operations/deployment/stages"
 # The files of core with which others reach outside, and what decisions may import, and why.
 CORE_SYSTEM = {"files", "runner", "in_parallel", "signals", "fingerprint"}
 EXCEPTIONS = {
@@ -111,7 +113,7 @@ def decisions() -> frozenset[Path]:
     while waiting:
         if (path := waiting.pop()) not in found:
             found.add(path)
-            waiting += [target for target in used(path) if not is_system(target)]
+            waiting += [target for target in called(path) if not is_system(target)]
     return frozenset(found)
 
 
@@ -127,6 +129,11 @@ def library_files() -> dict[str, Path]:
 def used(path: Path) -> Iterable[Path]:
     """Return the library's files that a file imports."""
     return (target for name in imported(path) for target in targets(name))
+
+
+def called(path: Path) -> Iterable[Path]:
+    """Return ``used``, without the handlers that the table only names."""
+    return (it for it in used(path) if not (name_of(path) == TABLE and it.stem == "handler"))
 
 
 def targets(name: str) -> list[Path]:

@@ -10,7 +10,7 @@ from kvmha.stack.pillar.document import digest
 from tests.salt import live
 
 
-def test_a_plan_sees_the_edit_in_every_module_and_leaves_the_minion_current(salt, example):
+def test_a_plan_sees_the_edit_and_leaves_the_minion_current(salt, example):
     edited = example("lab") | {"corosync": {"token": "17s"}}
     salt.describe(edited, live.beta(), {"kvmha_allow": "resource_restart"})
     try:
@@ -19,8 +19,8 @@ def test_a_plan_sees_the_edit_in_every_module_and_leaves_the_minion_current(salt
     finally:
         salt.describe(example("lab"), live.beta())
         salt.run("salt", "ha-host1", "saltutil.refresh_pillar", "wait=True")
-    functions = [step.function for step in steps(load(edited))]
-    corosync = answer["plans"][functions.index("corosync.plan")]
+    states = [step.state for step in steps(load(edited))]
+    corosync = answer["plans"][states.index("corosync.managed")]
     assert "17000" in json.dumps(corosync["changes"])
-    assert corosync["allow"] == {"all": "resource_restart"}  # from that module's own __pillar__
+    assert corosync["allow"] == {"all": "resource_restart"}
     assert "pillar" not in raw["errors"]

@@ -1,16 +1,22 @@
-"""A plan of the cluster asks for exactly what the states of a deployment do, in their order."""
+"""The rows of the table and the states of a deployment have the same handlers, in one order."""
 
 from __future__ import annotations
 
 import inspect
 from typing import Any
 
-from kvmha.core.plan import Plan
+import pytest
+
 from kvmha.observing.readers import host
-from kvmha.operations.deployment.stages import RESTART, rows, steps
+from kvmha.operations.deployment.stages import rows, steps
+from kvmha.stack.corosync.corosync import CONF
+from kvmha.stack.handlers import Handler, StepContext
+from kvmha.stack.handlers.corosync import Conf
+from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import PLANNED, digest
-from kvmha.stack.stages.steps import NodeSls
+from kvmha.stack.stages.node_steps import with_drift
+from kvmha.stack.stages.steps import Kind, NodeSls
 from tests.salt.test_sls import EXAMPLES, compiled, minions_of
 from tests.support.check_all import check_all
 
@@ -18,28 +24,19 @@ from tests.support.check_all import check_all
 CHECKS = {"members_present", "disks_present", "header_present", "host_recorded"}
 
 
-class Asked(dict):
-    """Execution modules that note who is asked, and plan nothing."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.calls: list[tuple[str, Any]] = []
-
-    def __contains__(self, _name: object) -> bool:
-        return True
-
-    def __missing__(self, name: str) -> Any:
-        def call(*args: Any, **kwargs: Any) -> dict[str, Any]:
-            values = [value for value in (*args, *kwargs.values()) if value not in (None, False)]
-            self.calls.append((name, values))
-            return Plan().to_dict()
-
-        return call
+class Planned(BaseException):
+    """Ends a state when its handler begins to plan."""
 
 
-def planned_by_states(made: Any, names: list[str]) -> list[tuple[str, tuple[str, ...], str]]:
-    """Return function, arguments and ``allow`` of what the states of these SLS files plan."""
-    asked, listed = Asked(), []
+def described(handler: Handler) -> tuple[type, dict[str, Any]]:
+    """Return the class and the arguments of ``handler``, without those that only a preview has."""
+    arguments = {key: it for key, it in vars(handler).items() if key not in ("here", "available")}
+    return type(handler), arguments | ({"path": CONF} if isinstance(handler, Conf) else {})
+
+
+def planned_by_states(made: Any, names: list[str]) -> list[tuple[Any, str]]:
+    """Return the handler and ``allow`` of each state in these SLS files."""
+    listed = []
     for name in names:
         _, chunks = compiled(made, name)
         made.building_highstate.clear()
@@ -47,29 +44,34 @@ def planned_by_states(made: Any, names: list[str]) -> list[tuple[str, tuple[str,
             if chunk["fun"] in CHECKS:
                 continue
             function = made.state.states[f"{chunk['state']}.{chunk['fun']}"]
-            module = inspect.unwrap(function.func if hasattr(function, "func") else function)
-            keys = [key for key in inspect.signature(function).parameters if key in chunk]
-            asked.calls.clear()
-            module.__globals__["__salt__"] = asked
-            function(**{key: chunk[key] for key in keys})
-            allow = inspect.signature(function).parameters["allow"].default
-            listed.append((asked.calls[0][0], tuple(asked.calls[0][1]), allow))
+            parameters = inspect.signature(function).parameters
+            with pytest.raises(Planned) as planned:
+                function(**{key: chunk[key] for key in parameters if key in chunk})
+            listed.append((described(planned.value.args[0]), parameters["allow"].default))
     return listed
 
 
 @check_all("name", EXAMPLES)
 def test_steps_are_those_of_the_states(name, example, compiler, monkeypatch):
+    def plan(handler):
+        raise Planned(handler)
+
     monkeypatch.setattr(host, "disks_awaited", lambda _: [])  # as if all were there
     document = example(name)
     pillar = {"kvmha": document, "kvmha_locking": "virtlockd"}
     made, spec = compiler(minions_of(document)[0], pillar), load_own(pillar)
     files = [row.sls for row in rows(spec) if isinstance(row, NodeSls) and row.name != "migration"]
-    expected = [
-        (step.function, tuple(text for text in step.arguments.values() if text is not True), allow)
-        for step in steps(spec)
-        if (allow := step.allow) and step.function != RESTART
-    ]
-    assert planned_by_states(made, files) == expected
+    listed = [step for step in steps(spec) if step.kind is not Kind.RESTART]
+    handlers = [(step.handler(StepContext(Minion())), step.allow) for step in listed]
+    for handler, _ in handlers:
+        monkeypatch.setattr(type(handler), "plan", plan)
+    assert planned_by_states(made, files) == [(described(it), allow) for it, allow in handlers]
+
+
+@check_all("name", EXAMPLES)
+def test_drift_compares_all_steps_that_have_a_name_for_it(name, example):
+    spec = load_own({"kvmha": example(name)})
+    assert [step.id for step in with_drift(spec)] == [step.id for step in steps(spec) if step.drift]
 
 
 def test_a_node_renders_only_its_due_steps_and_the_leader_what_is_done_once(example, compiler):

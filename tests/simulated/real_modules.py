@@ -13,7 +13,6 @@ from unittest.mock import patch
 
 from kvmha.core import files
 from kvmha.core.limits import Limit
-from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.handlers import cluster_cib
 from kvmha.stack.host import host
@@ -45,7 +44,7 @@ def call(node: Node, function: str, *args: Any, folder: str = "_modules", **kwar
     names = (f"pacemaker.{name}" for name in _OF_PACEMAKER)
     salt = {name: functools.partial(_of_pacemaker, node, name) for name in names}
     vars(module).update(
-        __salt__=salt | {"libvirt_domain.plan": lambda *_: Plan().to_dict()},
+        __salt__=salt,
         __opts__={"id": node.host.name, "test": False},
         __pillar__=node.pillar,
         __grains__=_GRAINS,

@@ -18,6 +18,7 @@ from kvmha.operations.cluster.acceptance import folder, on_node
 from kvmha.operations.cluster.acceptance.record import Audit
 from kvmha.operations.deployment.failover import Times
 from kvmha.stack import node_calls
+from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.pillar.acceptance_vm import DISK, NAME
 from kvmha.stack.vm_backup.on_node import Entry, Listing, Outcome
 from kvmha.stack.vms import lock
@@ -68,14 +69,12 @@ class NodeWithAcceptance(NodeWithVmBackups):
         def make(_mount: str) -> None:
             paths.extend([f"{HOME}/{folder.MARKER}", f"{HOME}/{DISK}"])
 
-        salt = {
-            "libvirt_domain.apply": lambda *_: paths.append(f"{HOME}/{NAME}.xml"),
-            "libvirt_domain.plan": lambda *_: Plan().to_dict(),
-        }
-        minion = node_calls.Minion(Runner(), {"id": self.host.name}, self.pillar, _GRAINS, salt)
+        minion = node_calls.Minion(Runner(), {"id": self.host.name}, self.pillar, _GRAINS)
         domains = dict.fromkeys(self.host.domains | self.host.defined)
         with (
             real_modules.shared_storage(self),
+            patch.object(Domain, "plan", lambda _: Plan()),
+            patch.object(Domain, "apply", lambda *_: paths.append(f"{HOME}/{NAME}.xml")),
             patch.multiple(folder, found=found, make=make, delete=delete),
             patch.object(on_node, "vm_lock", lambda *_: nullcontext()),
             patch.object(lock, "vm_locks", lambda *_: nullcontext()),

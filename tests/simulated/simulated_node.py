@@ -63,6 +63,21 @@ from tests.support.offers import offer_of
 _STOP = Disruption.CLUSTER_STOP
 NOTHING = Plan().to_dict()
 Answer = dict[str, Any]
+# The methods that stand in for the plan of a step's handler, by the step's state.
+_PLANS = {
+    "kvmha.packages_installed": "kvmha__packages_plan",
+    "corosync.managed": "corosync__plan",
+    "corosync.authkey_managed": "corosync__authkey_plan",
+    "sbd.managed": "sbd__plan",
+    "kvmha_notifications.managed": "kvmha_notifications__plan",
+    "kvmha_agents.installed": "kvmha_agents__plan",
+    "kvmha.restarted": "kvmha__restart_plan",
+    "pacemaker.configured": "pacemaker__plan",
+    "kvmha_maintenance.nodes_forgotten": "kvmha_maintenance__forget_plan",
+    "libvirt_domain.defined": "libvirt_domain__plan",
+    "pacemaker.vm_absent": "pacemaker__vm_absent_plan",
+    "libvirt_disk.current": "libvirt_disk__plan",
+}
 
 
 @functools.cache
@@ -189,14 +204,11 @@ class Node:
 
     def _plan(self, step: Step) -> Answer:
         """A step without a stand-in has nothing to do."""
-        stand_in = getattr(self, step.function.replace(".", "__"), lambda **_: NOTHING)
+        stand_in = getattr(self, _PLANS.get(step.state, ""), lambda **_: NOTHING)
         try:
             return dict(stand_in(**step.arguments))
         except CommandExecutionError as error:
             return {"error": str(error), "is_refused": is_refusal(error)}
-
-    def libvirt_migration__identity(self, **_: Any) -> Answer:
-        return ssh_identity(self.host.name)
 
     def migration__identity(self) -> Answer:
         return ssh_identity(self.host.name)

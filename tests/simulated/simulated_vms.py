@@ -22,6 +22,7 @@ from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar.document import PLANNED
 from kvmha.stack.resources import retries
 from kvmha.stack.stages import node_steps
+from kvmha.stack.stages.steps import Kind
 from kvmha.stack.vms.domain.desired import find
 from kvmha.stack.vms.domain.needs import Needs
 from kvmha.stack.vms.names import Rename
@@ -85,7 +86,7 @@ class NodeWithVms(Node):
         for step in node_steps.vms(self.spec):
             if due is not None and step.id not in due:
                 continue
-            if step.function == node_steps.DOMAIN:
+            if step.kind is Kind.DOMAIN:
                 done = self.libvirt_domain__plan(**step.arguments)
                 self.cluster.files += [item["address"][len("file:") :] for item in done["changes"]]
                 results |= state_result(step.id, done)

@@ -31,6 +31,8 @@ from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.deployment.system_node_plan import survey
 from kvmha.operations.vm.listing import on_node as listing
 from kvmha.stack import node_calls
+from kvmha.stack.handlers.corosync import Conf
+from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.migration import on_node as migration
 from kvmha.stack.pillar.document import digest as digest_of
 from kvmha.stack.pillar.document import own_document
@@ -256,13 +258,11 @@ def _step_of_job(node: Node, entry: str, name: str, arguments: dict[str, Any], d
         patch.object(node_calls, "answer", lambda _, *call: _step_of_job(node, *call, digest)),
         patch.object(migration, "offer", lambda _, asked: node.migration__offer(to_dict(asked))),
         patch.object(listing, "_addresses", lambda *_: {}),
+        patch.object(Conf, "plan", lambda _: Plan.from_dict(node.corosync__plan())),
+        patch.object(Domain, "plan", lambda _: Plan()),
     ):
         opts, grains = {"id": node.host.name}, {"os": "Debian", "os_family": "Debian"}
-        salt = {
-            "saltutil.is_running": lambda _: [],
-            "corosync.plan": node.corosync__plan,
-            "libvirt_domain.plan": lambda *_: Plan().to_dict(),
-        }
+        salt = {"saltutil.is_running": lambda _: []}
         minion = node_calls.Minion(Runner(), opts, node.pillar, grains, salt, digest)
         return _REAL_ANSWER(minion, entry, name, arguments)
 

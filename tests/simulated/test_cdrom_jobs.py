@@ -8,11 +8,10 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.core.runner import Runner
 from kvmha.operations.deployment import system_installations
 from kvmha.operations.vm.cdrom import on_node
 from kvmha.stack.handlers import waiting_vms
-from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import PLANNED
 from kvmha.stack.vms.cdrom import cdrom_boot
@@ -54,13 +53,11 @@ def failures(monkeypatch):
             node.host.domains.discard(vm)
             done = plan(node, vm)
             node.cluster.files.append(XML)
-            return done
+            return Plan.from_dict(done)
 
-        grains, salt = real_modules._GRAINS, {"libvirt_domain.apply": apply}
-        minion = Minion(pillar=node.pillar, grains=grains, salt=salt)
-        with real_modules.shared_storage(node):
-            here = NodeContext(Runner(), node.spec, node.host.name, minion=minion)
-            return system_installations.install(here, vm, allow)
+        stand_ins = {"plan": lambda _: Plan.from_dict(plan(node, vm)), "apply": apply}
+        with real_modules.shared_storage(node), patch.multiple(Domain, **stand_ins):
+            return system_installations.install(real_modules.context(node), vm, allow)
 
     def awaits(_spec, vm):
         read = waiting_vms.files.read

@@ -31,6 +31,7 @@ def test_only_a_nodes_own_pillar_decides_where_its_secrets_go(example, monkeypat
     module = salt_module("_modules/kvmha_notifications")
     pillar = {"kvmha": own, "kvmha_secrets": {"chat": "http://127.0.0.1/a", "ipmi": "other"}}
     vars(module).update(__pillar__=pillar, __opts__={"id": "ha-host1", "test": False})
+    vars(module).update(__grains__={}, __salt__={})
     with pytest.raises(CommandExecutionError, match="cannot choose where secrets are sent"):
         module.apply(spec=own | {"notifications": {"webhook": "secret:ipmi"}})
     module.apply()

@@ -46,7 +46,7 @@ def flat_crm(status: Mapping[str, Any]) -> dict[str, Any]:
 def look_at(
     runner: Runner, spec: ClusterSpec, aspects: Iterable[Aspect], **options: Any
 ) -> ObservedNode:
-    """Run the real readers as ha-host1, with a stand-in for Salt that has no jobs and no marks."""
-    salt = {"saltutil.is_running": lambda _: [], "pacemaker.marks": lambda _: []}
+    """Run the real readers as ha-host1, with a stand-in for Salt that has no jobs."""
+    salt = {"saltutil.is_running": lambda _: []}
     here = NodeContext(runner, spec, "ha-host1", minion=Minion(runner, salt=salt))
     return observe(here, frozenset(aspects), **options)

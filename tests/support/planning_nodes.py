@@ -11,7 +11,7 @@ from kvmha.operations.deployment.survey import answer_of
 class PlanningNodes:
     """A call goes to the method with its last name. A result with ``error`` is a failure.
 
-    ``plans`` are by the function of their step. ``facts`` replace keys of a node's survey.
+    ``plans`` are by the state of their step. ``facts`` replace keys of a node's survey.
     """
 
     def __init__(self, facts, spec) -> None:
@@ -35,7 +35,7 @@ class PlanningNodes:
 
     def survey(self, name, asked):
         only = asked.get("only") or [step.id for step in self.steps]
-        plans = [self.plans.get(it.function, {}) if it.id in only else {} for it in self.steps]
+        plans = [self.plans.get(it.state, {}) if it.id in only else {} for it in self.steps]
         report = {"code": fingerprint.fingerprint(), "plans": plans, "is_able": name == self.able}
         report["node"] = {"name": name, "answered": True}
         answer = to_dict(answer_of(self.steps, self._valid | report)) | self.facts[name]

@@ -109,6 +109,15 @@ class Plan:
                 hint=permission(above, command),
             )
 
+    def refuse_disruptive(self) -> None:
+        """Raise Refused if the plan interrupts something; the hint names its digest."""
+        if self.disruption >= Disruption.RESOURCE_RESTART:
+            lines = "\n".join(f"  {change.address}" for change in self.changes)
+            raise Refused(
+                f"not confirmed: the plan is {self.disruption.pillar_name}:\n{lines}",
+                hint=f"review it with test=True, then repeat the command with expect={self.digest}",
+            )
+
     def refuse_stale(self, expect: str | None) -> None:
         """Raise StalePlan unless this is the plan whose digest is ``expect``; None expects any.
 

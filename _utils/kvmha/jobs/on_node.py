@@ -23,7 +23,9 @@ def write_test_files(here: NodeContext, mark: str) -> None:
 @looks
 def plan_votes(here: NodeContext) -> Plan:
     """Return the changes to nodes, votes and quorum that a deployment would make here."""
-    changes = Plan.from_dict(here.minion.salt["corosync.plan"]()).changes
+    from kvmha.stack.handlers import StepContext, corosync  # noqa: PLC0415 - ADR 80
+
+    changes = corosync.Conf(StepContext(here.minion)).plan().changes
     return Plan(tuple(change for change in changes if _VOTES.fullmatch(change.address)))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
@@ -15,6 +16,7 @@ from kvmha.operations.host.patch import on_master as patch
 from kvmha.operations.vm.restart import on_master as vm_restart
 from kvmha.stack.corosync import desired
 from kvmha.stack.corosync.diff import diff
+from kvmha.stack.handlers.corosync import Conf
 from kvmha.stack.pillar import load
 from tests.support.observed import observed
 
@@ -31,10 +33,10 @@ class Stopped:
     def cmd(self, minions, _function, kwarg):
         def answer(name):
             node = observed(name, answered=True, held=True)
-            here = SimpleNamespace(
-                minion=SimpleNamespace(salt={"corosync.plan": self.plan.to_dict})
-            )
-            return (plan_votes(here) if kwarg["name"].endswith("plan_votes") else node).to_dict()
+            if not kwarg["name"].endswith("plan_votes"):
+                return node.to_dict()
+            with mock.patch.object(Conf, "plan", lambda _: self.plan):
+                return plan_votes(SimpleNamespace(minion=None)).to_dict()
 
         return {name: {"ret": {"result": answer(name)}} for name in minions}
 

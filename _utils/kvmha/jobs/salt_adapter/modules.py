@@ -15,7 +15,7 @@ from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system, refuse_options
 from kvmha.core.memo import once_per_look
 from kvmha.core.names import confirmation, confirms
-from kvmha.core.plan import Disruption, Plan
+from kvmha.core.plan import Plan
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
 from kvmha.jobs.salt_adapter import misplaced
@@ -24,7 +24,7 @@ from kvmha.jobs.salt_adapter.internal_errors import reporting_errors
 from kvmha.jobs.salt_adapter.log import hide_unclosed
 from kvmha.jobs.salt_adapter.screen import for_people
 from kvmha.stack.pacemaker.cib.masking import masking
-from kvmha.stack.pillar import allowance, inline_secrets, load_own
+from kvmha.stack.pillar import allowance, inline_secrets
 from kvmha.stack.pillar.document import OwnDocument, files_beside, secrets_of
 
 P = ParamSpec("P")
@@ -134,8 +134,8 @@ def _is_foreign(spec: object) -> bool:
 def own_path(opts: Mapping[str, Any], path: Name) -> Name:
     """Return ``path``, which names a file of this host, when a Salt command of this host gives it.
 
-    What comes over the network (``salt``, salt-api, another minion) is done by a daemon as its
-    user, root mostly, whoever asked: he could read and replace any file. ``opts`` is ``__opts__``,
+    A daemon performs remote calls (``salt``, salt-api, another minion) as its own user, usually
+    root, so a remote caller could read and replace any file. ``opts`` is ``__opts__``,
     where Salt notes the program that read its configuration. Raises KvmhaError for such a call.
     """
     if path and not _is_asked_here(opts):
@@ -147,23 +147,22 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
 
 
 def _is_asked_here(opts: Mapping[str, Any]) -> bool:
-    """Tell whether a Salt command of this host asks, and no daemon for whoever is far away."""
+    """Return True if the caller is salt-call or salt-run on this host, and not a daemon."""
     return str(opts.get("__cli", "")).endswith(("salt-call", "salt-run"))
 
 
 def user_errors(function: Callable[P, R]) -> Callable[P, R]:
     """Make errors of the library reach the user as one message, without a traceback.
 
-    A plan that the function returns gets the key ``cost``: seconds, and programs started, and
-    ``allow``, the disruption that the pillar allows. A function called ``apply`` or ``NOUN_apply``
-    honours test mode, and asks before it disrupts: see ``_converging``. Neither its errors nor its
-    notes quote a value of ``kvmha_secrets``, whichever program said it. Those of a function that
-    only looks are searched for such values where the caller brought no words: else what is left
-    out would tell him which of them are right.
+    A returned plan gets the keys ``cost`` (seconds, and programs started) and ``allow`` (the
+    disruption that the pillar allows). A function named ``apply`` or ``NOUN_apply`` honours test
+    mode and refuses to disrupt without consent: see ``_converging``. The values of
+    ``kvmha_secrets`` are removed from its errors and notes. For a read-only function that is done
+    only if it got no arguments: otherwise the gaps would confirm a caller's guess.
 
-    Who asks over the network may bring a document of his own (``spec``), but it names no file of
-    the host that the minion's pillar does not name, and holds no password: what would change told
-    him whether it is the one in use. None of his words may be taken for an option of a program.
+    A remote caller may pass a document as ``spec``. It may name no file that the minion's pillar
+    does not name, and contain no password, since the plan would show whether that is the one in
+    use. No argument may look like an option of a program.
     """
     changes = function.__name__.endswith("apply")
     salt = _globals(function)
@@ -171,7 +170,7 @@ def user_errors(function: Callable[P, R]) -> Callable[P, R]:
 
 
 def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Callable[P, R]:
-    """Return ``run`` with all that ``user_errors`` says but test mode.
+    """Return ``run`` with the checks of ``user_errors``, except test mode.
 
     ``salt`` has ``__opts__`` and ``__pillar__``; ``changes`` tells whether ``run`` applies a plan.
     """
@@ -223,9 +222,9 @@ def _allowed(pillar: Mapping[str, Any]) -> dict[str, str]:
 def _refuse_foreign(
     spec: Mapping[str, Any], pillar: Mapping[str, Any], opts: Mapping[str, Any]
 ) -> frozenset[str] | None:
-    """Raise KvmhaError for a document from far away that names files, or tries out passwords.
+    """Raise KvmhaError for a remote caller's document that names files or contains passwords.
 
-    Return the names of the parameters that are secrets in the minion's own, None for who is here.
+    Return the names of the parameters that are secrets in the pillar; None for a local call.
     """
     for path in files_beside(spec, pillar):
         own_path(opts, path)
@@ -235,23 +234,6 @@ def _refuse_foreign(
     if problems := tuple(inline_secrets.find_in(spec, named)):
         raise InvalidInput("a spec passed over the network", problems)
     return named
-
-
-def unless_as_found(part: str) -> Callable[[Callable[P, Any]], Callable[P, Any]]:
-    """Return a decorator for a function that plans: nothing while ``part`` is in ``as_found``."""
-
-    def decorate(function: Callable[P, Any]) -> Callable[P, Any]:
-        @functools.wraps(function)
-        def call(*args: Any, **kwargs: Any) -> Any:
-            if part in load_own(function.__globals__["__pillar__"], kwargs.get("spec")).as_found:
-                return Plan(
-                    notes=(f"{part} is not managed, because it is listed in as_found",)
-                ).to_dict()
-            return function(*args, **kwargs)
-
-        return _with_arguments(call, inspect.signature(function))
-
-    return decorate
 
 
 def disruptive(
@@ -294,7 +276,7 @@ def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:
 
 
 def is_test(opts: Mapping[str, Any], test: bool | None) -> bool:
-    """Tell whether nothing may change: by the caller's word, else by the minion's test mode."""
+    """Return True in test mode: by the argument ``test``, or else by the minion's setting."""
     return bool(opts.get("test") if test is None else test)
 
 
@@ -320,13 +302,7 @@ def _converging(function: Callable[P, R]) -> Callable[P, R]:
         plan = planned(**{name: value for name, value in given.items() if name in known})
         if is_preview:
             return plan | {"notes": [*plan["notes"], "test mode: nothing was changed"]}
-        if Disruption.from_name(plan["disruption"]) >= Disruption.RESOURCE_RESTART:
-            lines = "\n".join(f"  {change['address']}" for change in plan["changes"])
-            raise Refused(
-                f"not confirmed: the plan is {plan['disruption']}:\n{lines}",
-                hint="review it with test=True, then repeat the command with "
-                f"expect={plan['digest']}",
-            )
+        Plan.from_dict(plan).refuse_disruptive()
         return _change(function, args, kwargs)
 
     return _with_arguments(call, signature, test=None)

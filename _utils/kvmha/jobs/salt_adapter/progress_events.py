@@ -1,11 +1,10 @@
-"""What nodes tell of long work, on Salt's event bus."""
+"""The nodes' progress lines for long work, on Salt's event bus."""
 
 from __future__ import annotations
 
 import contextlib
 import logging
 import threading
-import time
 from collections.abc import Callable, Container, Iterator, Mapping
 from typing import Any
 
@@ -17,11 +16,10 @@ TAG = "kvmha/progress"
 log = logging.getLogger(__name__)
 
 _LONGEST = 200  # characters of a line
-_INTERVAL = 5.0  # seconds; an event costs a tenth of one
 
 
 def tell(salt: Mapping[str, Any], opts: Mapping[str, Any], line: str) -> None:
-    """Tell how far a node is, on its minion's log and, where it has a master, on the event bus.
+    """Write a progress line to the minion's log and, if it has a master, to the event bus.
 
     ``salt`` is the minion's ``__salt__``, ``opts`` its ``__opts__``.
     """
@@ -29,18 +27,6 @@ def tell(salt: Mapping[str, Any], opts: Mapping[str, Any], line: str) -> None:
     if "event.send" in salt and opts.get("file_client") == "remote":
         signature = signatures.signer(opts)(TAG, line)
         salt["event.send"](TAG, {"message": line, "signature": signature})
-
-
-def percents(on_progress: Callable[[str], None], task: str) -> Callable[[int], None]:
-    """Return what takes percents of ``task`` and tells some; what ends at once needs no word."""
-    due = [time.monotonic() + _INTERVAL]
-
-    def take(percent: int) -> None:
-        if time.monotonic() >= due[0]:
-            due[0] = time.monotonic() + _INTERVAL
-            on_progress(f"{task}: {percent} %")
-
-    return take
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-"""What Salt's states have in common."""
+"""Decorators and helpers for the files in ``_states``."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def user_errors(state: State[P]) -> State[P]:
 
 
 def begins_deployment(state: State[P]) -> State[P]:
-    """Do the same for the state that plans, and begin the record that ``end_record`` ends."""
+    """Add ``user_errors`` to the state that plans, and begin the deployment's history record."""
     guarded = user_errors(state)
 
     @functools.wraps(state)
@@ -55,7 +55,7 @@ def begins_deployment(state: State[P]) -> State[P]:
 
 
 def as_command(state: State[P]) -> State[P]:
-    """Do the same for a state that is a whole command on its ``vm``, and record it."""
+    """Add ``user_errors`` to a state that is a whole command on its ``vm``, and record it."""
     guarded = user_errors(state)
 
     @functools.wraps(state)
@@ -80,7 +80,7 @@ def end_record(name: str, results: Mapping[str, Mapping[str, Any]]) -> dict[str,
 
 
 def when_due(state: State[P]) -> State[P]:
-    """Do the same for a state of the orchestration, and skip it if the plan left it no work."""
+    """Add ``user_errors`` to a state of the orchestration, and skip it if it is not due."""
     guarded = user_errors(state)
 
     @functools.wraps(state)
@@ -100,16 +100,16 @@ def converged(
     opts: Mapping[str, Any],
     name: str,
     plan: str,
+    apply: str,
     *arguments: Any,
     allow: str,
     **options: Any,
 ) -> dict[str, Any]:
-    """Carry out what the function ``plan`` of a module says, by the one that ends in ``apply``.
+    """Run the body of a node's state with the execution functions ``plan`` and ``apply``.
 
     ``salt`` and ``opts`` are ``__salt__`` and ``__opts__``; ``arguments`` and ``options`` go to
-    both functions. See ``kvmha.core.converge`` for what is returned.
+    both functions. See ``kvmha.core.converge`` for the result.
     """
-    apply = f"{plan.removesuffix('plan')}apply"
     return converge(
         name,
         plan=lambda: own_function(salt, plan)(*arguments, **options),

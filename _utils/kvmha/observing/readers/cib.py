@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from functools import partial
+from typing import Any
 
 from kvmha.core.in_parallel import at_once
 from kvmha.core.names import vm_resource
@@ -59,12 +60,17 @@ def overrides(look: Look, crm: Crm | Unknown) -> Overrides | Unknown:
         return crm
     if crm.dc != look.here.node:
         return Overrides()
-    minion = look.here.minion
     has_any = cib_marks.marks(cib.parse(require_cib(look.runner)))
-    by_operators = minion.salt["pacemaker.marks"](minion.document) if has_any else ()
+    by_operators = _marks(look) if has_any else ()
     by_pillar = (
         {"code": STOPPED, "about": vm.resource, "text": f"the pillar keeps {vm.name} stopped"}
         for vm in look.spec.vms
         if vm.stopped and crm.resources.get(vm.resource) == ()
     )
     return Overrides((*by_operators, *by_pillar))
+
+
+def _marks(look: Look) -> list[dict[str, Any]]:
+    from kvmha.stack import handlers  # noqa: PLC0415 - ADR 80
+
+    return handlers.cib.marks(handlers.StepContext.of(look.here.minion))

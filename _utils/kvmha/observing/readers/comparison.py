@@ -2,29 +2,37 @@
 
 from __future__ import annotations
 
+from kvmha.core.errors import of_system
 from kvmha.core.plan import Plan
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import Comparison, Crm
 from kvmha.observing.readers.look import Look
-from kvmha.operations.deployment.stages import steps
-from kvmha.stack.stages.node_steps import PACEMAKER
+from kvmha.stack import handlers
+from kvmha.stack.handlers import StepContext
+from kvmha.stack.stages.node_steps import with_drift
+from kvmha.stack.stages.steps import Kind, Step
 
 
 def comparison(look: Look, crm: Crm | Unknown) -> Comparison:
     """Plan the steps that show drift; those for the whole cluster only on the DC."""
     is_dc = isinstance(crm, Crm) and crm.dc == look.here.node
-    salt, document = look.here.minion.salt, look.here.minion.document
+    context = StepContext.of(look.here.minion)
     drift, errors = {}, {}
-    for step in steps(look.here.cluster):
-        if not step.drift or (step.is_once and not is_dc) or (step.is_slow and not look.all_drift):
+    for step in with_drift(look.here.cluster):
+        if (step.is_once and not is_dc) or (step.is_slow and not look.all_drift):
             continue
-        quick = {"losses": False} if step.function == PACEMAKER else {}
         try:
-            plan = Plan.from_dict(salt[step.function](spec=document, **step.arguments, **quick))
+            plan = _plan(step, context)
         except Exception as error:
             # One daemon that is away must not hide the other parts.
-            errors[step.drift] = str(error)
+            errors[step.drift] = str(of_system(error) if isinstance(error, OSError) else error)
             continue
         if plan.changes:
             drift[step.drift] = tuple(change.text() for change in plan.changes)
     return Comparison(drift, errors)
+
+
+def _plan(step: Step, context: StepContext) -> Plan:
+    if step.kind is Kind.CIB:  # drift needs no simulation of each node's loss
+        return handlers.cib.Cib(context, losses=False).plan()
+    return step.handler(context).plan() if step.handler else Plan()

@@ -17,8 +17,7 @@ from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.deployment.survey import Answers
 from kvmha.stack.host.desired_runtime import UPKEEP
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.stages.node_steps import DOMAIN, PACEMAKER
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import Kind, Step
 
 KEY = "corosync:authkey"
 CLUSTER = "cluster"  # who has what is done once
@@ -87,7 +86,7 @@ def brief(change: Change) -> str:
 
 @immutable
 class ClusterPlan:
-    """What would be done, in order. ``refused`` are the lines that need permission.
+    """The changes of a deployment, in order. ``refused`` are the lines that need permission.
 
     ``whole`` has all changes, and what they mean for hosts and VMs.
     """
@@ -97,7 +96,7 @@ class ClusterPlan:
     whole: Plan = field(default_factory=Plan)
 
     def unplanned(self, node: str, done: Plan) -> list[str]:
-        """Return what ``done`` has changed on ``node`` beside this plan, as lines.
+        """Return a line for each change of ``done`` on ``node`` that this plan lacks.
 
         That includes a planned value that replaced another one than the plan has shown.
         """
@@ -113,7 +112,7 @@ class ClusterPlan:
         ]
 
     def missed_by(self, node: str, away: Collection[str]) -> Plan:
-        """Return what ``node`` has to apply before it rejoins; ``away`` are out of service.
+        """Return the changes that ``node`` needs before it rejoins; ``away`` are out of service.
 
         That is nothing if the others lack all the same changes, which cost less on a stopped node.
         Raises Refused if catching up would also give ``node`` values that the others do not have.
@@ -161,7 +160,7 @@ def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
 
 
 def chosen(answers: Answers) -> str:
-    """Return the node whose word counts of those that take themselves for able; empty for none."""
+    """Return the leader among the nodes that claim that role, preferring quorum; or nothing."""
     able = (node for node, answer in answers.items() if answer.is_able)
     return max(able, key=lambda node: answers[node].node.is_quorate, default="")
 
@@ -190,7 +189,7 @@ def in_order(
     One step plans all of them, since only the whole tells what the cluster would do.
     """
     ordered = dict(listed)
-    ids = {step.arguments["part"]: step.id for step in steps if step.function == PACEMAKER}
+    ids = {step.arguments["part"]: step.id for step in steps if step.kind is Kind.CIB}
     *_, last = ids.values()
     whole = ordered[last].plans.get(CLUSTER, Plan())
     for part, changes in resources_desired.by_part(spec, whole.changes, tuple(ids)).items():
@@ -200,24 +199,24 @@ def in_order(
 
 
 def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
-    """Yield what could not be planned; the code says what follows: REFUSED, LATER or VM_BROKEN.
+    """Yield a problem for each step without a plan, with the code REFUSED, LATER or VM_BROKEN.
 
-    It is known LATER where something comes before on that node, which may bring what is missing.
-    What a node refuses stays refused. One VM neither brings anything to another, nor blocks it.
+    It is LATER if an earlier step has changes on that node, which may remove the cause. A refusal
+    stays REFUSED. The step of one VM neither helps nor blocks that of another.
     """
     able = chosen(answers)
     is_touched = dict.fromkeys(answers, False)
     for step in steps:
         for node, answer in answers.items():
             own = answer.of(step)
-            is_touched[node] |= bool(own.plan) and step.function != DOMAIN
+            is_touched[node] |= bool(own.plan) and step.kind is not Kind.DOMAIN
             if step.is_once and node != able:
                 continue
             if own.later is not None:
                 yield Problem(node, own.later, code=LATER)
             if own.error is not None:
                 before = any(is_touched.values()) if step.is_once else is_touched[node]
-                code = LATER if before else VM_BROKEN if step.function == DOMAIN else REFUSED
+                code = LATER if before else VM_BROKEN if step.kind is Kind.DOMAIN else REFUSED
                 yield Problem(node, own.error, code=REFUSED if own.is_refused else code)
 
 
@@ -227,7 +226,7 @@ def unplanned_vms(steps: Sequence[Step], answers: Answers) -> set[str]:
         step.arguments["vm"]
         for step in steps
         for answer in answers.values()
-        if step.function == DOMAIN and answer.of(step).error is not None
+        if step.kind is Kind.DOMAIN and answer.of(step).error is not None
     }
 
 

@@ -11,11 +11,11 @@ from typing import Any
 
 from kvmha.core.address import Address
 from kvmha.core.plan import Change, Disruption, Plan
-from kvmha.operations.deployment.stages import RESTART, before_start
+from kvmha.operations.deployment.stages import before_start
 from kvmha.operations.deployment.survey import Answers, StepPlan
 from kvmha.stack.corosync.diff import diff
 from kvmha.stack.corosync.format_conf import Section, flatten
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import Kind, Step
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
@@ -74,7 +74,7 @@ def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
     done |= {f"running:{address}" for address in done}
     stops_all = is_cold(todo.changes)
     early = {step.id for step in before_start(steps)}
-    restarts = {step.id for step in steps if step.function == RESTART}
+    restarts = {step.id for step in steps if step.kind is Kind.RESTART}
 
     def rest(step: str, own: StepPlan) -> StepPlan:
         if stops_all and step in restarts:

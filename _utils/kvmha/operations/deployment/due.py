@@ -9,18 +9,9 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
 from kvmha.operations.deployment.cluster_plan import Part
-from kvmha.operations.deployment.stages import stages
-from kvmha.stack.stages.node_steps import (
-    DISKS,
-    DOMAIN,
-    IMPACT,
-    LIVE,
-    RECORD,
-    RUNNING_VM,
-    STOPPED_VM,
-    vms,
-)
-from kvmha.stack.stages.steps import MasterStep, NodeSls, Stage, Step
+from kvmha.operations.deployment.stages import MasterStep, Stage, stages
+from kvmha.stack.stages.node_steps import RECORD, vms
+from kvmha.stack.stages.steps import Cause, Kind, NodeSls, Step, Trigger
 
 
 @immutable
@@ -37,7 +28,7 @@ class Due:
 
     def changed_vms(self, spec: ClusterSpec) -> list[str]:
         """Return the VMs whose step is not ``settled``."""
-        domains = (step for step in vms(spec) if step.function == DOMAIN)
+        domains = (step for step in vms(spec) if step.kind is Kind.DOMAIN)
         return [step.arguments["vm"] for step in domains if step.id not in self.settled]
 
 
@@ -83,9 +74,12 @@ def due(
         return everything(spec, parts)
     running = snapshot.places
     # A property, such as a timeout, starts nothing that a gate could wait for.
-    causes = {stage.name for stage, step in changed if not _sets_properties(parts[step.id])}
-    causes |= {_cause(step, running) for step in changing}
-    causes |= {IMPACT for part in parts.values() for plan in part.plans.values() if plan.impact}
+    causes: set[Trigger] = {
+        stage.name for stage, step in changed if not _sets_properties(parts[step.id])
+    }
+    causes |= {_cause(step, running) for step in changing if isinstance(step, Step)}
+    if any(plan.impact for part in parts.values() for plan in part.plans.values()):
+        causes.add(Cause.IMPACT)
 
     def nodes_of(step: Step) -> list[str]:
         pending = parts[step.id].pending if step.id in parts else []
@@ -132,7 +126,7 @@ def _settled(
         step.id
         for stage in table
         for step in _steps(stage)
-        if step.function in (DOMAIN, DISKS.function, LIVE)
+        if isinstance(step, Step) and step.kind in (Kind.DOMAIN, Kind.DISKS, Kind.LIVE)
     )
     return frozenset({*others, *of_vms}.difference(running))
 
@@ -147,8 +141,8 @@ def _sets_properties(part: Part) -> bool:
     return all(change.address.startswith("cib:property/") for change in changes)
 
 
-def _cause(step: Step | MasterStep, running: Collection[str]) -> str:
-    """Return the name by which ``due_with`` refers to a step that has changes."""
-    if isinstance(step, Step) and step.function == DOMAIN:
-        return RUNNING_VM if step.arguments["vm"] in running else STOPPED_VM
-    return step.state
+def _cause(step: Step, running: Collection[str]) -> Trigger:
+    """Return the trigger by which ``due_with`` refers to a step that has changes."""
+    if step.kind is Kind.DOMAIN:
+        return Cause.RUNNING_VM if step.arguments["vm"] in running else Cause.STOPPED_VM
+    return step.kind

@@ -1,4 +1,4 @@
-"""The contents of the SLS files, as Salt's high data, derived from ``kvmha.stack.stages``."""
+"""The contents of the SLS files, as Salt's high data, derived from ``stages``."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.deployment.stages import stages
 from kvmha.stack.resources import migration_time
 from kvmha.stack.stages import node_steps
-from kvmha.stack.stages.steps import NodeSls, Step
+from kvmha.stack.stages.steps import Kind, NodeSls, Step
 
 High = dict[str, Any]  # ID -> state function -> arguments; also ``include`` and ``extend``
 
@@ -38,7 +38,7 @@ class Node:
             step
             for step in row.steps
             if (row.is_once or not step.is_once or self.is_leader())
-            and not (self.awaits_disks and (step.disks or step.state.endswith(".formatted")))
+            and not (self.awaits_disks and (step.disks or step.kind is Kind.FILESYSTEM))
             and (self.due is None or self.name in self.due.get(step.id, ()))
         ]
 
@@ -93,7 +93,7 @@ def _states(steps: Sequence[Step]) -> High:
     return {
         step.id: _state(
             step.state,
-            step.arguments if step.options is None else step.options,
+            step.arguments,
             [known[name] for name in step.needs if name in known],
         )
         for step in steps
@@ -106,7 +106,7 @@ def _held() -> High:
 
 
 def _highstate(spec: ClusterSpec, node: Node, rows: Sequence[NodeSls]) -> High:
-    """Return what includes ``rows``, and waits where the orchestration has a health check."""
+    """Return states that include ``rows``, and wait where the orchestration has a health check."""
     known = {step.id: _requisite(step.state, step.id) for row in rows for step in node.steps(row)}
     known |= {row.name: {"sls": row.sls} for row in rows}
     known[node_steps.JOINED] = _requisite("kvmha.members_present", node_steps.JOINED)
@@ -114,7 +114,7 @@ def _highstate(spec: ClusterSpec, node: Node, rows: Sequence[NodeSls]) -> High:
     for row in rows:
         needs = [known[name] for name in row.needs if name in known]
         for step in node.steps(row) if needs else ():
-            settles = step.function == node_steps.PACEMAKER and not step.options
+            settles = step.kind is Kind.CIB and "settle" not in step.arguments
             options = {"settle": migration_time.to_settle(spec)} if settles else {}
             extend[step.id] = _state(step.state.partition(".")[0], options, needs)
     waits = {"timeout": _JOINING}

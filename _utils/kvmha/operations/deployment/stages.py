@@ -1,4 +1,4 @@
-"""The one table of what a deployment does, in order.
+"""The one table of a deployment's stages and steps, in order.
 
 The plan, the orchestration, the nodes' SLS files, the highstate and drift are derived from it:
 docs/adr/0050-one-table-of-steps.md.
@@ -6,15 +6,89 @@ docs/adr/0050-one-table-of-steps.md.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import KW_ONLY, field
+from typing import Any, Protocol
 
+from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.deployment.cluster_plan import Part
+from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.stages import node_steps
-from kvmha.stack.stages.node_steps import IMPACT, VMS_RUN
-from kvmha.stack.stages.steps import MasterStep, NodeSls, Stage, Step
+from kvmha.stack.stages.node_steps import VMS_RUN
+from kvmha.stack.stages.steps import Cause, Kind, NodeSls, Step, Trigger
 
-RESTART = "kvmha.restart_plan"
 VALIDATED = "The cluster is validated"
+KEYS_KNOWN = "The nodes' public keys are known"
+
+
+class MasterPlanner(Protocol):
+    """Plans the master's rows. The nodes read this table too, and must not import that code."""
+
+    def former_nodes(self) -> Part:
+        """Plan to stop the nodes that have left the pillar."""
+
+    def corosync_key(self) -> Part:
+        """Plan corosync's key on the master."""
+
+    def qdevice(self) -> Part:
+        """Plan qnetd and the nodes' certificates."""
+
+    def cluster_wide(self) -> Part:
+        """Plan the changes that all nodes make at once."""
+
+    def new_sbd_disks(self) -> Part:
+        """Plan the start of a change of SBD disks."""
+
+    def restarts(self) -> Part:
+        """Plan the rolling restart of the cluster services."""
+
+    def old_sbd_disks(self) -> Part | None:
+        """Plan the end of a change of SBD disks; None if an earlier row is refused."""
+
+    def former_filesystems(self) -> Part:
+        """Plan to unmount the filesystems that have left the pillar."""
+
+    def growth(self, kind: str) -> Part:
+        """Plan the growth of each ``pv`` or each ``filesystem``."""
+
+    def migration_keys(self) -> Part | None:
+        """Plan to collect the nodes' public keys; None unless all nodes have answered."""
+
+    def failover(self) -> Part:
+        """Plan the failover test."""
+
+
+@immutable
+class MasterStep:
+    """The Salt state ``state`` with ``options`` on the master.
+
+    It has a ``plan`` unless it only checks or records. That may build on the nodes' plans of the
+    step ``on_nodes``. It is due if it ``is_always`` due, if its plan has changes, or with a
+    trigger in ``due_with``. One with a ``gate`` is also due while that health check fails.
+    """
+
+    id: str
+    state: str
+    options: Mapping[str, Any] = field(default_factory=dict)
+    _: KW_ONLY
+    plan: Callable[[MasterPlanner], Part | None] | None = None
+    on_nodes: Step | None = None
+    gate: str = ""
+    due_with: tuple[Trigger, ...] = ()
+    is_always: bool = False
+    affects_all: bool = False
+    is_used: bool = True
+    is_foreseen: bool = False
+
+
+@immutable
+class Stage:
+    """Rows that run in order, announced by ``name`` and ``text``. The outer stages have none."""
+
+    name: str
+    text: str
+    rows: tuple[NodeSls | MasterStep, ...]
 
 
 def stages(spec: ClusterSpec) -> tuple[Stage, ...]:
@@ -53,9 +127,9 @@ def steps(spec: ClusterSpec) -> tuple[Step, ...]:
     for row in rows(spec):
         if isinstance(row, NodeSls):
             listed += row.steps
-        else:
-            listed.append(Step(row.id, row.state, row.function, drift=row.drift))
-    return tuple(step for step in listed if step.function)
+        elif row.on_nodes:
+            listed.append(row.on_nodes)
+    return tuple(step for step in listed if step.handler)
 
 
 def before_start(listed: Sequence[Step]) -> Sequence[Step]:
@@ -63,6 +137,35 @@ def before_start(listed: Sequence[Step]) -> Sequence[Step]:
     return listed[: listed.index(node_steps.RUNNING[0])]
 
 
+def _former_nodes(here: StepContext) -> Handler:
+    from kvmha.operations.host.removal.handler import FormerNodes  # noqa: PLC0415 - ADR 80
+
+    return FormerNodes(here)
+
+
+def _disks(here: StepContext) -> Handler:
+    from kvmha.operations.vm.relocation.handler import Disks  # noqa: PLC0415 - ADR 80
+
+    return Disks(here)
+
+
+# The handlers of these two steps are operations, which ``node_steps`` cannot import.
+_FORMER_NODES = Step(
+    "Former nodes are removed from Pacemaker and SBD",
+    "kvmha_maintenance.nodes_forgotten",
+    _former_nodes,
+    is_once=True,
+    needs=(node_steps.FENCING.id,),
+)
+# It runs on all nodes or none, since a VM may move between the plan and the step.
+_DISKS = Step(
+    "Disks of running VMs are up to date",
+    "libvirt_disk.current",
+    _disks,
+    kind=Kind.DISKS,
+    reads_storage=True,
+    due_with=(Kind.DISKS, Kind.RESCAN, *node_steps.VOLUMES.due_with, Cause.RUNNING_VM),
+)
 _Rows = tuple[NodeSls | MasterStep, ...]
 
 
@@ -74,9 +177,15 @@ def _preparation() -> _Rows:
         MasterStep(
             "Nodes that left the pillar have stopped",
             "kvmha_maintenance.nodes_retired",
+            plan=lambda master: master.former_nodes(),
             affects_all=True,
         ),
-        MasterStep("corosync has a key", "kvmha.authkey_made", affects_all=True),
+        MasterStep(
+            "corosync has a key",
+            "kvmha.authkey_made",
+            plan=lambda master: master.corosync_key(),
+            affects_all=True,
+        ),
     )
 
 
@@ -93,6 +202,7 @@ def _configuration(spec: ClusterSpec) -> _Rows:
         MasterStep(
             "All nodes have a qdevice certificate",
             "kvmha_maintenance.qdevice_certified",
+            plan=lambda master: master.qdevice(),
             affects_all=True,
         ),
         MasterStep(
@@ -104,11 +214,13 @@ def _configuration(spec: ClusterSpec) -> _Rows:
         MasterStep(
             "Cluster-wide settings are changed on all nodes at once",
             "kvmha_maintenance.changed_together",
+            plan=lambda master: master.cluster_wide(),
             affects_all=True,
         ),
         MasterStep(
             "SBD reaches nodes with old and new disks",
             "kvmha_fencing.disks_switched",
+            plan=lambda master: master.new_sbd_disks(),
             is_foreseen=True,
         ),
         NodeSls(
@@ -128,12 +240,16 @@ def _cluster() -> _Rows:
         ),
         _gate("All nodes are members", "quorate", "cluster"),
         MasterStep(
-            "Every node runs with its settings", "kvmha.restarted", function=RESTART, drift="in use"
+            node_steps.RESTART.id,
+            node_steps.RESTART.state,
+            plan=lambda master: master.restarts(),
+            on_nodes=node_steps.RESTART,
         ),
         MasterStep(
             "The old SBD disks are released",
             "kvmha_fencing.disks_switched",
             {"ending": True},
+            plan=lambda master: master.old_sbd_disks(),
             is_foreseen=True,
         ),
     )
@@ -144,7 +260,12 @@ def _fencing() -> _Rows:
     return (
         # Before the first resource, by which the hosts know that the cluster is not new.
         NodeSls("The hosts' memory is known", "memory", (node_steps.MEMORY,), needs=joined),
-        NodeSls("Pacemaker can fence", "fencing", node_steps.FENCING, needs=(*joined, "memory")),
+        NodeSls(
+            "Pacemaker can fence",
+            "fencing",
+            (node_steps.FENCING, _FORMER_NODES),
+            needs=(*joined, "memory"),
+        ),
         _gate("Fencing is ready", "fencing", "fencing"),
     )
 
@@ -155,6 +276,7 @@ def _storage(spec: ClusterSpec) -> _Rows:
         MasterStep(
             "Filesystems that left the pillar are unmounted",
             "kvmha_maintenance.filesystems_removed",
+            plan=lambda master: master.former_filesystems(),
         ),
         _growth("Physical volumes fill their disks", "pv", bool(spec.storage.volume_groups)),
         NodeSls(
@@ -181,7 +303,14 @@ def _storage(spec: ClusterSpec) -> _Rows:
 def _growth(name: str, kind: str, is_used: bool) -> MasterStep:
     """Growth cannot be undone, so it runs only if the plan has shown some."""
     state = "kvmha_maintenance.storage_grown"
-    return MasterStep(name, state, {"kind": kind}, is_used=is_used, is_foreseen=True)
+    return MasterStep(
+        name,
+        state,
+        {"kind": kind},
+        plan=lambda master: master.growth(kind),
+        is_used=is_used,
+        is_foreseen=True,
+    )
 
 
 def _vms(spec: ClusterSpec) -> _Rows:
@@ -195,10 +324,11 @@ def _vms(spec: ClusterSpec) -> _Rows:
             is_foreseen=not spec.storage.filesystems,
         ),
         MasterStep(
-            "The nodes' public keys are known",
+            KEYS_KNOWN,
             "kvmha.migration_keys_known",
+            plan=lambda master: master.migration_keys(),
             affects_all=True,
-            due_with=(node_steps.TRUST.state,),
+            due_with=(Kind.MIGRATION_KEYS,),
             is_used=over_ssh,
         ),
         NodeSls(
@@ -224,11 +354,11 @@ def _vms(spec: ClusterSpec) -> _Rows:
         NodeSls(
             "Disks of running VMs have grown",
             "disks",
-            (node_steps.DISKS,),
+            (_DISKS,),
             needs=("running",),
             is_foreseen=not spec.vms,
         ),
-        _gate("Each virtual machine runs on one node", "vms", "vms", IMPACT),
+        _gate("Each virtual machine runs on one node", "vms", "vms", Cause.IMPACT),
         # After the gate: by now each VM has arrived on its host, and its volumes are active there.
         NodeSls(
             "Running VMs are changed",
@@ -238,12 +368,12 @@ def _vms(spec: ClusterSpec) -> _Rows:
             is_foreseen=not spec.vms,
         ),
         MasterStep("The planned migrations can succeed", "kvmha.moves_possible", is_always=True),
-        # Only a report: what keeps one VM on its host holds up nothing, least of all its own cure.
+        # Only a report: a VM that cannot migrate must not block the deployment that repairs it.
         MasterStep(
             "Virtual machines can migrate to every node",
             "kvmha.migration_possible",
             {"strict": False},
-            due_with=("vms", "libvirt_domain.host_managed", "libvirt_migration.ready"),
+            due_with=("vms", Kind.LIBVIRT, Kind.MIGRATION_KEYS),
             is_used=bool(spec.moves),
         ),
     )
@@ -267,11 +397,18 @@ def _validation() -> _Rows:
 
 def _failover(spec: ClusterSpec) -> _Rows:
     name = "A virtual machine survives the loss of its host"
-    return (MasterStep(name, "kvmha.failover_proven", is_used=spec.validate.failover),)
+    return (
+        MasterStep(
+            name,
+            "kvmha.failover_proven",
+            plan=lambda master: master.failover(),
+            is_used=spec.validate.failover,
+        ),
+    )
 
 
 def _gate(
-    name: str, gate: str, *due_with: str, is_used: bool = True, is_foreseen: bool = False
+    name: str, gate: str, *due_with: Trigger, is_used: bool = True, is_foreseen: bool = False
 ) -> MasterStep:
     options = {"gate": gate}
     return MasterStep(

@@ -20,9 +20,10 @@ from kvmha.operations.deployment import (
     system_survey,
 )
 from kvmha.operations.deployment.decisions import decisions
-from kvmha.operations.deployment.stages import RESTART, VALIDATED, steps
+from kvmha.operations.deployment.stages import VALIDATED, steps
 from kvmha.operations.deployment.survey import Survey
 from kvmha.stack.host.desired_runtime import RESET
+from kvmha.stack.stages.steps import Kind
 
 _MOST = 3  # addresses that a line names
 
@@ -36,7 +37,7 @@ def left(master: Master) -> tuple[list[str], list[str]]:
     decided = decisions(master.run)
     settled = decided.due.settled if decided.due else ()
     # A restart without permission is a note of its own step.
-    listed = [it for it in steps(cluster) if it.function != RESTART and it.id not in settled]
+    listed = [it for it in steps(cluster) if it.kind is not Kind.RESTART and it.id not in settled]
     seen = system_survey.observe_again(master, cluster, pillar, frozenset(it.id for it in listed))
     snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
     keep_as_latest(master, snapshot, is_unjudged=True)

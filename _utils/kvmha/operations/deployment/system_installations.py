@@ -15,7 +15,9 @@ from kvmha.model.vms import Vm
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.deployment.cluster_plan import Line
 from kvmha.operations.deployment.decisions import decisions
+from kvmha.stack import handlers
 from kvmha.stack.fencing.failover_result import vm_to_prove
+from kvmha.stack.handlers import StepContext
 from kvmha.stack.handlers.desired_cib import of_one_vm
 from kvmha.stack.node_calls import NodeContext, lasts
 from kvmha.stack.resources import system_apply as resources
@@ -70,9 +72,9 @@ def _host(vm: Vm, snapshot: Snapshot) -> str:
 
 @lasts
 def install(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
-    """Run the installer of ``vm``, and give the VM to the cluster; return what was done."""
+    """Run the installer of ``vm``, and give the VM to the cluster; return the changes."""
     minion = here.minion
-    installed = Plan.from_dict(minion.salt["libvirt_domain.apply"](minion.document, vm))
+    installed = handlers.domain.Domain(StepContext.of(minion), vm).apply_guarded()
     if not installed:  # another run has been faster
         return installed
     desired = of_one_vm(minion.pillar, minion.grains, here.cluster, vm)

@@ -15,7 +15,7 @@ from kvmha.core.memo import once, one_look
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
-from kvmha.jobs.salt_adapter.modules import guard, is_refusal
+from kvmha.jobs.salt_adapter.modules import is_refusal
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.observing.facts.aspects import USUAL, known
 from kvmha.observing.facts.leader import seen_by
@@ -26,9 +26,11 @@ from kvmha.operations.cluster.cluster_wide.on_node import plan_changes
 from kvmha.operations.deployment import cluster_plan, cluster_wide
 from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import Answer, answer_of
+from kvmha.stack import handlers
 from kvmha.stack.corosync import corosync
 from kvmha.stack.disks.owners import given_up
 from kvmha.stack.fencing import sbd, setup
+from kvmha.stack.handlers import StepContext
 from kvmha.stack.host.desired_packages import unavailable
 from kvmha.stack.host.homes import housed
 from kvmha.stack.host.host import unwritable
@@ -39,8 +41,8 @@ from kvmha.stack.node_calls import Minion, NodeContext, at_work, looks
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import own_document, with_locking
 from kvmha.stack.pillar.system_salt import renew
-from kvmha.stack.stages.node_steps import DOMAIN, HAS_KEY, LIVE
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.node_steps import HAS_KEY
+from kvmha.stack.stages.steps import Kind, Step
 from kvmha.stack.storage import platform as storage_platform
 from kvmha.stack.storage.growth import layers as growth_layers
 from kvmha.stack.storage.multipath import paths
@@ -85,19 +87,19 @@ def report(
 def _report(
     here: NodeContext, document: Mapping[str, Any], only: Collection[str] | None
 ) -> dict[str, Any]:
-    cluster, salt, platform = here.cluster, here.minion.salt, here.minion.platform
-    facts, busy = host_facts(here.runner, cluster, platform, here.minion.opts["id"]), at_work(salt)
+    cluster, minion, platform = here.cluster, here.minion, here.minion.platform
+    facts, busy = (
+        host_facts(here.runner, cluster, platform, minion.opts["id"]),
+        at_work(minion.salt),
+    )
+    context = StepContext(minion, document)
     observed = observe(here, USUAL, planned=True)
     is_able, is_first = seen_by(cluster, observed) == here.node, only is None
-    of_salt = {"__opts__": here.minion.opts, "__pillar__": here.minion.pillar}
-    guarded = guard(lambda: plan_changes(here).to_dict(), of_salt, changes=False)
-    together = _or_error(guarded) if is_first else {}
+    together = _or_error(context, lambda _: plan_changes(here).to_dict()) if is_first else {}
     gone = missing_disks(cluster, facts) | cluster_wide.disks(together)
     frozen = cluster_plan.frozen(cluster, observed)
     layers = [] if frozen else growth_layers.observe(here.runner, cluster, foreseen=True)
-    planner = StepPlanner(
-        salt, document, cluster, gone, frozen, growth_layers.gains(cluster, layers)
-    )
+    planner = StepPlanner(context, cluster, gone, frozen, growth_layers.gains(cluster, layers))
     # The running VMs were compared with the pillar just now.
     are_current = (restarts := known(observed.restarts)) and not restarts.pending
     plans = [
@@ -105,13 +107,13 @@ def _report(
         if step.is_partial
         or (only is not None and step.id not in only)
         or (step.is_once and not is_able)
-        or (step.function == LIVE and are_current)
+        or (step.kind is Kind.LIVE and are_current)
         else planner.plan(step)
         for step in steps(cluster)
     ]
     kept, notes = on_storage(cluster, observed) if is_first and is_able and not frozen else ([], [])
     if is_first and is_able:
-        kept = [*_unmanaged(here, document), *kept]
+        kept = [*_unmanaged(context, cluster), *kept]
         notes += [*storage_platform.notes(platform, cluster), *corosync.misplaced_keys()]
         notes += [note for todo in plans for note in todo.get("advice", ())]
     if plans[0].get("changes"):  # the packages: they may bring a kernel
@@ -129,7 +131,7 @@ def _report(
         "is_able": is_able,
         "is_recorded": is_first and not frozen and _is_recorded(here, observed),
         "errors": {},
-        "ssh": _or_error(lambda: salt["libvirt_migration.identity"](document)) if is_first else {},
+        "ssh": _or_error(context, _identity) if is_first else {},
         "plans": plans,
     }
 
@@ -143,17 +145,28 @@ def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
     return bool(has_new) and system_offers.is_recorded(here.runner, here.cluster, here.node)
 
 
-def _unmanaged(here: NodeContext, document: Mapping[str, Any]) -> list[str]:
+def _identity(context: StepContext) -> dict[str, Any]:
+    return handlers.migration.Trust(context).identity()
+
+
+def _unmanaged(context: StepContext, cluster: ClusterSpec) -> list[str]:
     """Return the addresses of the cluster's objects that are not in the pillar, and stay."""
-    in_cib = _or_error(lambda: here.minion.salt["pacemaker.unmanaged"](document))
-    return [*in_cib, *corosync.unmanaged(here.cluster)] if isinstance(in_cib, list) else []
+    in_cib = _or_error(context, handlers.cib.unmanaged)
+    return [*in_cib, *corosync.unmanaged(cluster)] if isinstance(in_cib, list) else []
 
 
-def _or_error(call: Callable[[], Any]) -> Any:
+def _or_error(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
     try:
-        return call()
+        return _guarded(context, read)
     except Exception as error:  # a daemon that is away must not end the rest of the plan
         return {"error": str(error)}
+
+
+def _guarded(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
+    # The master imports this file too, but never gets here.
+    from kvmha.jobs.salt_adapter.step_context import guarded_read  # noqa: PLC0415 - ADR 80
+
+    return guarded_read(context, read)
 
 
 def host_facts(
@@ -203,14 +216,13 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
 
 @immutable
 class StepPlanner:
-    """Plans steps by the minion's functions, ``salt``, for ``document``, which is ``cluster``.
+    """Plans the steps of ``cluster`` with their handlers.
 
     ``gone`` are the disks that are not there. ``frozen`` are the filesystems that do not answer,
     as without quorum: a read would never end.
     """
 
-    salt: Mapping[str, Callable[..., Any]]
-    document: Mapping[str, Any]
+    context: StepContext
     cluster: ClusterSpec
     gone: Collection[str]
     frozen: Collection[str]
@@ -222,17 +234,21 @@ class StepPlanner:
         missing.update(self.frozen if step.reads_storage else ())
         if missing:
             return {"later": f"the contents of {', '.join(sorted(missing))}"}
+        handler = step.handler
+        assert handler, f"{step.id} has no plan"
         try:
             with after_growth(self.gains):
-                planned = dict(self.salt[step.function](spec=self.document, **step.arguments))
+                planned: dict[str, Any] = _guarded(
+                    self.context, lambda here: handler(here).plan().to_dict()
+                )
             return (
-                self._of_vm(step.arguments["vm"], planned) if step.function == DOMAIN else planned
+                self._of_vm(step.arguments["vm"], planned) if step.kind is Kind.DOMAIN else planned
             )
         except Exception as error:  # the master tells all of them at once
             return {"error": str(error), "is_refused": is_refusal(error)}
 
     def _of_vm(self, name: str, planned: dict[str, Any]) -> dict[str, Any]:
-        """Leave out what other VMs allow; add an error for images that the master lacks."""
+        """Drop the permissions of other VMs; add an error for images that the master lacks."""
         allow = planned["allow"]
         planned["allow"] = {key: allow[key] for key in ("all", name) if key in allow}
         new = " ".join(str(change["new"]) for change in planned["changes"])
@@ -243,4 +259,4 @@ class StepPlanner:
         return planned
 
     def _is_on_master(self, url: str) -> bool:
-        return once(("image", url), lambda: bool(self.salt["cp.stat_file"](url)))
+        return once(("image", url), lambda: bool(self.context.minion.salt["cp.stat_file"](url)))

@@ -1,4 +1,4 @@
-"""What a deployment would do: one question to each node, and the master's own part."""
+"""The plan of a deployment: one call to each node, and the master's own steps."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ from kvmha.operations.deployment import preflight as deployment_preflight
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
 from kvmha.operations.deployment.decisions import Deployment, decide_anew, decisions
 from kvmha.operations.deployment.due import due, everything
-from kvmha.operations.deployment.stages import RESTART, rows, steps
+from kvmha.operations.deployment.stages import rows, steps
 from kvmha.operations.deployment.survey import Answers, Survey
 from kvmha.operations.host.removal import on_master as removal
 from kvmha.operations.host.rolling_restart import on_master as restart
@@ -59,12 +59,12 @@ from kvmha.operations.vm.migration.starts import failing_restarts
 from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.pillar import allowance
 from kvmha.stack.services.desired_restarts import node_of
-from kvmha.stack.stages.node_steps import DOMAIN, MEMORY
-from kvmha.stack.stages.steps import MasterStep, NodeSls, Step
+from kvmha.stack.stages.node_steps import MEMORY, RESTART
+from kvmha.stack.stages.steps import Kind, NodeSls, Step
 from kvmha.stack.vms.tasks.record import under_tasks
 
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
-_MASTER = "master"  # who has what is done on the master
+_MASTER = "master"  # the owner of the master's changes
 
 
 @seldom_collected()
@@ -75,9 +75,9 @@ def plan(
     *,
     skip_dead: bool = False,
 ) -> dict[str, Any]:
-    """Return what a deployment would change, see ``kvmha.operations.deployment.preview.of_plan``.
+    """Return the changes of a deployment: see ``kvmha.operations.deployment.preview.of_plan``.
 
-    ``allow`` is what the run would permit. Nodes get the master's modules; nothing else is changed.
+    ``allow`` is the run's own permission. Nodes get the master's modules; nothing else is changed.
     A dead host would rejoin without the changes, so only a preview may ``skip_dead``.
     """
     if allow:
@@ -113,8 +113,8 @@ def plan(
         # A bare host cannot know that, and has planned as for a new cluster.
         plans = of_nodes[MEMORY.id].plans
         of_nodes[MEMORY.id] = Part({node: plans[node] for node in plans if node not in fresh})
-    own = _MasterSteps(job, planned)
-    parts = dict(own.between(cluster_plan.in_order(cluster, listed, of_nodes)))
+    own = _MasterPlans(job, planned, cluster_plan.in_order(cluster, listed, of_nodes))
+    parts = dict(own.all_rows())
     whole = cluster_plan.joined(parts.values(), allowance(master.pillar))
     decided.moves = moves(whole.whole, snapshot)
     snapshot = _excusing(job, of_nodes)
@@ -123,7 +123,7 @@ def plan(
         for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
     )
     status = combined(cluster, snapshot)
-    restarts = of_nodes.pop(next(step.id for step in listed if step.function == RESTART))
+    restarts = of_nodes.pop(RESTART.id)
     needed = [change for part in of_nodes.values() for change in part.disruptions]
     is_up = any(node.runs_pacemaker for node in snapshot.nodes)
     if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
@@ -134,7 +134,7 @@ def plan(
         (step, node, answer.of(step).plan)
         for step in listed
         for node, answer in planned.items()
-        if step.function != RESTART and (node == leader or not step.is_once)
+        if step.kind is not Kind.RESTART and (node == leader or not step.is_once)
         if answer.of(step).plan and answer.of(step).error is None
     ]
     master.run.deferred = system_installations.deferred(master, cluster, snapshot)
@@ -212,13 +212,13 @@ def _failing_restarts(job: Job, todo: Plan, parts: Mapping[str, Part]) -> list[P
         vms |= job.snapshot.places.keys()
     if not vms:
         return []
-    domains = (step for step in steps(job.cluster) if step.function == DOMAIN and step.id in parts)
+    domains = (step for step in steps(job.cluster) if step.kind is Kind.DOMAIN and step.id in parts)
     vms -= {step.arguments["vm"] for step in domains if parts[step.id].changes}
     return failing_restarts(job, todo, vms, brings_storage=True)
 
 
 def _kept(planned: Answers, todo: Plan) -> list[str]:
-    """Return the lines for what is not in the pillar, unless a step of the master removes it."""
+    """Return the lines for objects that the pillar lacks, unless the master's steps remove them."""
     changed = {change.address for change in todo.changes}
     return kept.lines(it for answer in planned.values() for it in answer.kept if it not in changed)
 
@@ -235,7 +235,7 @@ def _ignores_memory(snapshot: Snapshot) -> bool:
 
 def _excusing(job: Job, parts: Mapping[str, Part]) -> Snapshot:
     """Return the snapshot with the VMs that this deployment does not wait for."""
-    domains = (step for step in steps(job.cluster) if step.function == DOMAIN and step.id in parts)
+    domains = (step for step in steps(job.cluster) if step.kind is Kind.DOMAIN and step.id in parts)
     changed = [vm_resource(step.arguments["vm"]) for step in domains if parts[step.id].pending]
     started = [
         name
@@ -258,7 +258,7 @@ def _health(cluster: ClusterSpec, seen: Survey, nodes: Sequence[str]) -> Sequenc
 def _after_cluster_wide(
     job: Job, listed: Sequence[Step], planned: Answers
 ) -> tuple[Answers, list[Problem]]:
-    """Plan what all nodes take together; return what is left for each, and the obstacles."""
+    """Plan the cluster-wide changes; return each node's other changes, and the obstacles."""
     changes = list(cluster_wide.of_answers(planned))
     with suppress(Refused):  # reported by the step that switches the disks
         changes += fencing_change.for_stop(job.cluster, fencing_change.setups_in(planned), changes)
@@ -284,10 +284,10 @@ def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str
 
 
 def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return ``plan`` as a state's result: its changes are what is to be done.
+    """Return ``plan`` as a state's result: its changes are the planned ones.
 
-    A cluster that has problems is looked at by the gates of a deployment, though nothing is to be
-    changed: they wait for what is on its way. Outside of test mode the cluster is locked first.
+    For a cluster with problems the health checks run even without changes, and wait for actions
+    that are under way. Outside of test mode the cluster is locked first.
     """
     if not master.opts["test"]:
         lock.acquire(master, master.cluster(spec)[1], "a deployment")
@@ -323,60 +323,81 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
 
 
 @dataclass
-class _MasterSteps:
-    """The steps of the master: what is in their way, and what is worth knowing."""
+class _MasterPlans:
+    """The ``MasterPlanner`` of the table. It collects the problems and notes of the master's rows.
+
+    ``of_nodes`` are the plans of the nodes' steps, by ID.
+    """
 
     job: Job
     planned: Answers
+    of_nodes: Mapping[str, Part]
     problems: list[Problem] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
     later: list[str] = field(default_factory=list)
     restarted: list[str] = field(default_factory=list)
 
-    def between(self, of_nodes: Mapping[str, Part]) -> Iterator[tuple[str, Part]]:
+    def all_rows(self) -> Iterator[tuple[str, Part]]:
         """Yield the ID and the plans of each step of the table that has one."""
         for row in rows(self.job.cluster):
             if isinstance(row, NodeSls):
-                yield from ((step.id, of_nodes[step.id]) for step in row.steps if step.function)
-            elif row.state == "kvmha_maintenance.storage_grown":
-                grown = partial(growth.announce, self.job, self.planned, **row.options)
-                yield row.id, self._part(grown)
-            elif part := self._plan(row, of_nodes.get(row.id, Part({}))):
+                yield from ((step.id, self.of_nodes[step.id]) for step in row.steps if step.handler)
+            elif row.plan and (part := row.plan(self)):
                 yield row.id, part
 
-    def _plan(self, row: MasterStep, of_nodes: Part) -> Part | None:
-        """Return the plan of the master's ``row``; None if it only checks or records."""
-        job, part = self.job, None
-        master, pillar, cluster, snapshot = job.master, job.pillar, job.cluster, job.snapshot
-        has_all = len(self.planned) == len(master.in_service(cluster))
-        setups = fencing_change.setups_in(self.planned)
-        match row.state:
-            case "kvmha_maintenance.nodes_retired":
-                part = self._part(lambda: removal.of_snapshot(master, pillar, cluster, snapshot))
-            case "kvmha.authkey_made":
-                part = self._keys(lambda: Plan.from_dict(cluster_key.plan(master, pillar)))
-            case "kvmha_maintenance.qdevice_certified":
-                part = self._part(lambda: Plan.from_dict(system_qdevice.plan(master, pillar)))
-            case "kvmha_maintenance.changed_together":
-                part = self._part(lambda: Plan.from_dict(cluster_wide_master.plan(master)))
-            case "kvmha.restarted":
-                part = self._part(lambda: restart.of_nodes(master, pillar, cluster, of_nodes.plans))
-                self.restarted += map(node_of, part.changes)
-            case "kvmha_fencing.disks_switched" if not row.options:
-                part = self._part(lambda: fencing_change.plan_begin(master, cluster, setups))
-            case "kvmha_fencing.disks_switched" if not self.problems:
-                end = partial(fencing_change.foresee_end, master, cluster, setups, self.restarted)
-                part = self._part(end)
-            case "kvmha_maintenance.filesystems_removed":
-                part = self._part(lambda: filesystem_removal.of_job(job))
-            case "kvmha.migration_keys_known" if has_all:
-                part = self._keys(lambda: migration.of_answers(master, cluster, self.planned))
-            case "kvmha.failover_proven":
-                proof = partial(
-                    system_failover.of_snapshot, master, cluster, snapshot, deploying=True
-                )
-                part = replace(self._part(proof), allow="resource_restart")
+    def former_nodes(self) -> Part:
+        job = self.job
+        return self._part(
+            lambda: removal.of_snapshot(job.master, job.pillar, job.cluster, job.snapshot)
+        )
+
+    def corosync_key(self) -> Part:
+        job = self.job
+        return self._keys(lambda: Plan.from_dict(cluster_key.plan(job.master, job.pillar)))
+
+    def qdevice(self) -> Part:
+        job = self.job
+        return self._part(lambda: Plan.from_dict(system_qdevice.plan(job.master, job.pillar)))
+
+    def cluster_wide(self) -> Part:
+        return self._part(lambda: Plan.from_dict(cluster_wide_master.plan(self.job.master)))
+
+    def new_sbd_disks(self) -> Part:
+        job, setups = self.job, fencing_change.setups_in(self.planned)
+        return self._part(lambda: fencing_change.plan_begin(job.master, job.cluster, setups))
+
+    def restarts(self) -> Part:
+        job, plans = self.job, self.of_nodes[RESTART.id].plans
+        part = self._part(lambda: restart.of_nodes(job.master, job.pillar, job.cluster, plans))
+        self.restarted += map(node_of, part.changes)
         return part
+
+    def old_sbd_disks(self) -> Part | None:
+        if self.problems:
+            return None
+        job, setups = self.job, fencing_change.setups_in(self.planned)
+        return self._part(
+            lambda: fencing_change.foresee_end(job.master, job.cluster, setups, self.restarted)
+        )
+
+    def former_filesystems(self) -> Part:
+        return self._part(lambda: filesystem_removal.of_job(self.job))
+
+    def growth(self, kind: str) -> Part:
+        return self._part(lambda: growth.announce(self.job, self.planned, kind=kind))
+
+    def migration_keys(self) -> Part | None:
+        master, cluster = self.job.master, self.job.cluster
+        if len(self.planned) != len(master.in_service(cluster)):
+            return None
+        return self._keys(lambda: migration.of_answers(master, cluster, self.planned))
+
+    def failover(self) -> Part:
+        job = self.job
+        proof = partial(
+            system_failover.of_snapshot, job.master, job.cluster, job.snapshot, deploying=True
+        )
+        return replace(self._part(proof), allow="resource_restart")
 
     def _part(self, make: Callable[[], Plan], who: str = CLUSTER) -> Part:
         try:
@@ -396,7 +417,7 @@ class _MasterSteps:
 
 
 def _not_without(out: Sequence[str], changes: Sequence[Change]) -> list[Problem]:
-    """Return what a node in maintenance would start with while the others run without it."""
+    """Return a problem for each change that stops the cluster while a node is in maintenance."""
     stops = (change.address for change in changes if change.disruption is Disruption.CLUSTER_STOP)
     hint = f"end the maintenance of {', '.join(out)} first"
     needy = dict.fromkeys(stops if out else ())

@@ -17,8 +17,7 @@ from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import Answer, StepPlan, Survey
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib.settings import is_stopped
-from kvmha.stack.stages.node_steps import DOMAIN
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import Kind, Step
 
 _UNSEEN = StepPlan(later="the volumes and VMs on the shared storage; those that exist are kept")
 
@@ -37,7 +36,7 @@ def recognise(master: Master, cluster: ClusterSpec, seen: Survey) -> tuple[Surve
 
 def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
     """Return True if a host sees that all filesystems are gone: the name is used anew."""
-    formats = [it for it in steps(cluster) if it.state.endswith(".formatted")]
+    formats = [it for it in steps(cluster) if it.kind is Kind.FILESYSTEM]
     return not cluster.storage.volume_groups and any(
         all(Action.CREATE in {c.action for c in answer.of(it).plan.changes} for it in formats)
         for answer in seen.answers.values()
@@ -46,7 +45,7 @@ def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
 
 
 def _without_guesses(cluster: ClusterSpec, answer: Answer) -> Answer:
-    """Postpone the plans in which a bare host takes for missing what it cannot see yet."""
+    """Postpone the plans for volumes and VMs, which a bare host cannot see and would create."""
     guesses = (
         it.id for it in steps(cluster) if _is_out_of_sight(it) and not answer.of(it).is_refused
     )
@@ -54,8 +53,8 @@ def _without_guesses(cluster: ClusterSpec, answer: Answer) -> Answer:
 
 
 def _is_out_of_sight(step: Step) -> bool:
-    is_on_volume = "filesystem" in step.arguments and not step.disks
-    return step.function == DOMAIN or step.state == "clvm.lv_present" or is_on_volume
+    is_on_volume = step.kind is Kind.FILESYSTEM and not step.disks
+    return step.kind in (Kind.DOMAIN, Kind.VOLUME) or is_on_volume
 
 
 def _unwanted_starts(master: Master, cluster: ClusterSpec) -> list[Problem]:

@@ -1,4 +1,4 @@
-"""Images from the Salt master or a web server: fetched for one copy, and removed after it."""
+"""Files from the Salt master or a web server. An image is removed after its one copy."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ _ELSEWHERE = "free some space, or put the image on a cluster filesystem and spec
 class Downloads:
     """The images of one VM, in a folder of their own in the minion's cache.
 
-    ``salt`` and ``opts`` are ``__salt__`` and ``__opts__``. The first download removes what a
-    killed run has left for this VM.
+    ``salt`` and ``opts`` are ``__salt__`` and ``__opts__``. The first download removes the files
+    that a killed run has left for this VM.
     """
 
     def __init__(
@@ -46,7 +46,7 @@ class Downloads:
         return str(path)
 
     def close(self) -> None:
-        """Remove what was fetched."""
+        """Remove the fetched image."""
         if self._path:
             self._path = None
             files.remove_folder(self._folder)
@@ -60,11 +60,11 @@ class Downloads:
             hint = f"check the address, and the free space: df -h {self._opts['cachedir']}"
             raise KvmhaError(f"{source} cannot be fetched: {error}", hint=hint) from None
         if not is_found:
-            raise not_found(source)
+            raise _not_found(source)
 
     def _size(self, source: str) -> int:
         """Return the bytes of ``source``; 0 if its server does not tell."""
-        with suppress(Exception):  # the download itself reports what is wrong
+        with suppress(Exception):  # the download itself reports the error
             is_salt = source.startswith("salt://")
             return self._size_on_master(source) if is_salt else self._size_on_web(source)
         return 0
@@ -87,7 +87,20 @@ class Downloads:
             return int(client.hash_and_stat_file(path, environment)[1][6])  # st_size
 
 
-def not_found(source: str) -> KvmhaError:
+def read_text(salt: Mapping[str, Callable[..., Any]], source: str) -> str:
+    """Return the contents of the ``salt://`` file ``source``; ``salt`` is ``__salt__``."""
+    from salt.exceptions import SaltException  # noqa: PLC0415 - the library loads without Salt
+
+    try:
+        path = salt["cp.cache_file"](source)
+    except SaltException as error:
+        raise KvmhaError(f"{source} cannot be fetched: {error}") from None
+    if not path:
+        raise _not_found(source)
+    return files.read(path) or ""
+
+
+def _not_found(source: str) -> KvmhaError:
     """Return the error for a ``source`` that its server does not have."""
     server, hint = "the Salt master", "put the file under file_roots, or specify a local path"
     if not source.startswith("salt://"):

@@ -12,7 +12,6 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
-from kvmha.core.plan import Plan
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.model.vms import Vm
 from kvmha.stack.host import host as host_host
@@ -178,7 +177,9 @@ def _read(spec: ClusterSpec, vm: Vm) -> tuple[domain_format.Element, str]:
 
 
 def _lacks_packages(here: NodeContext) -> bool:
-    return bool(Plan.from_dict(here.minion.salt["kvmha.packages_plan"](spec=here.minion.document)))
+    from kvmha.stack.handlers import StepContext, packages  # noqa: PLC0415 - ADR 80
+
+    return bool(packages.Packages(StepContext.of(here.minion)).plan())
 
 
 def _without_libvirt(asked: Needs) -> Needs:

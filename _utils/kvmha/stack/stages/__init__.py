@@ -1,1 +1,1 @@
-"""The table of a deployment's stages and steps, from which plan and drift are derived too."""
+"""The nodes' rows in the table of a deployment, from which drift is derived too."""

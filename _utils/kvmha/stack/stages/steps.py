@@ -1,36 +1,69 @@
-"""The kinds of rows in the table of a deployment, which is ``kvmha.operations.deployment.stages``."""
+"""The rows of a deployment's table that run on the nodes. See ADR 50."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import KW_ONLY, field
+from enum import Enum, auto
 from typing import Any
 
 from kvmha.core.immutable import immutable
+from kvmha.stack.handlers import Handler, StepContext
+
+HandlerFactory = Callable[[StepContext], Handler]
+
+
+class Kind(Enum):
+    """The kinds of steps that the planner or other rows refer to."""
+
+    OTHER = auto()
+    LIBVIRT = auto()  # libvirt's settings
+    MIGRATION_KEYS = auto()
+    RESCAN = auto()
+    RESTART = auto()  # of the cluster services
+    CIB = auto()
+    VOLUME = auto()  # creates or extends a logical volume
+    ACTIVE_VOLUMES = auto()
+    FILESYSTEM = auto()
+    DOMAIN = auto()  # the files of one VM
+    DISKS = auto()  # of running VMs
+    LIVE = auto()  # other changes to running VMs
+
+
+class Cause(Enum):
+    """Findings in a plan that make other rows due."""
+
+    RUNNING_VM = auto()  # the files of a running VM change
+    STOPPED_VM = auto()  # those of a new or stopped VM change
+    IMPACT = auto()  # a resource moves or stops
+
+
+Trigger = Kind | Cause | str  # a string is the name of a stage that has changes
 
 
 @immutable
 class Step:
-    """The Salt state ``state`` on the nodes, with the ID ``id``. ``function`` plans it, if any.
+    """A step on the nodes, with the ID ``id``. ``handler`` plans and applies it.
 
-    Both get ``arguments``, unless the state has other ``options``. ``allow`` is the disruption
-    that the state permits by itself. It runs only after the steps in ``needs`` have succeeded.
+    An SLS shows it as the Salt state ``state`` with ``arguments``, which uses the same handler.
+    A step without a handler has no plan. ``allow`` is the disruption that it permits by itself.
+    It runs only after the steps in ``needs`` have succeeded.
 
-    ``is_once``: only the leader runs it. ``disks`` must be there before it can be planned.
-    ``reads_storage``: planning it may block on a shared filesystem. ``is_partial``: another step
-    with this function plans its changes, too. ``drift`` is its name in the status, which compares
-    one that ``is_slow`` only on request.
+    ``is_once``: only the leader runs it. ``disks`` must be present before it can be planned.
+    ``reads_storage``: planning it may block on a shared filesystem. ``is_partial``: the plan of
+    another step includes its changes. ``drift`` is its name in the status, which compares a step
+    that ``is_slow`` only on request.
 
-    A step is due where its plan has changes, and on all nodes when a step with one of the states
-    in ``due_with`` has changes anywhere. If it ``affects_all``, its changes make every step due.
+    A step is due on the nodes where its plan has changes, and on all nodes if the plan has a
+    trigger in ``due_with``. If it ``affects_all``, its changes make every step due.
     """
 
     id: str
     state: str
-    function: str = ""
+    handler: HandlerFactory | None = None
     arguments: Mapping[str, Any] = field(default_factory=dict)
     _: KW_ONLY
-    options: Mapping[str, Any] | None = None
+    kind: Kind = Kind.OTHER
     allow: str = "reload"
     needs: tuple[str, ...] = ()
     is_once: bool = False
@@ -39,7 +72,7 @@ class Step:
     is_partial: bool = False
     drift: str = ""
     is_slow: bool = False
-    due_with: tuple[str, ...] = ()
+    due_with: tuple[Trigger, ...] = ()
     affects_all: bool = False
 
 
@@ -70,34 +103,3 @@ class NodeSls:
     def is_once(self) -> bool:
         """Whether only the leader applies it."""
         return all(step.is_once for step in self.steps)
-
-
-@immutable
-class MasterStep:
-    """The Salt state ``state`` on the master; its plan may come from the nodes' ``function``.
-
-    It is due if it ``is_always`` so, if its plan has changes, or with the states or stages in
-    ``due_with``. One with a ``gate`` is also due while the cluster has that gate's problems.
-    """
-
-    id: str
-    state: str
-    options: Mapping[str, Any] = field(default_factory=dict)
-    _: KW_ONLY
-    function: str = ""
-    drift: str = ""
-    gate: str = ""
-    due_with: tuple[str, ...] = ()
-    is_always: bool = False
-    affects_all: bool = False
-    is_used: bool = True
-    is_foreseen: bool = False
-
-
-@immutable
-class Stage:
-    """Rows that run in order, announced by ``name`` and ``text``. The outer stages have none."""
-
-    name: str
-    text: str
-    rows: tuple[NodeSls | MasterStep, ...]

@@ -11,8 +11,8 @@ from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
 from kvmha.operations.cluster.config_backup import restore
 from kvmha.operations.cluster.config_backup.reading import NodeConfig
-from kvmha.operations.host.rolling_restart import on_node as restart
 from kvmha.operations.vm.move import on_node as move
+from kvmha.stack.handlers import restart
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker

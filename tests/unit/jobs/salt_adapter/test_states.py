@@ -165,8 +165,8 @@ def test_a_refusal_names_everything_and_leaves_nothing_to_go_on_for(deployed, no
     node = Change(Action.DELETE, "corosync.conf:nodelist.node[ha-host4]", "id 4", None, stop)
     vm = Change(Action.UPDATE, "cib:primitive/vm-db1", "a", "b", Disruption.RESOURCE_RESTART)
     nodes.plans = {
-        "corosync.plan": Plan((node,)).to_dict(),
-        "pacemaker.plan": Plan((vm,)).to_dict(),
+        "corosync.managed": Plan((node,)).to_dict(),
+        "pacemaker.configured": Plan((vm,)).to_dict(),
     }
     ret = deployed.planned("planned")
     assert ret["result"] is False and ret["changes"] == {}
@@ -199,7 +199,7 @@ def test_without_a_plan_it_is_not_done_by_a_node_in_standby(states, nodes):
 def test_a_run_tells_what_its_plan_did_not_have(deployed, nodes):
     known = Change(Action.UPDATE, "corosync.conf:totem.token", 1000, 2000)
     new = Change(Action.UPDATE, "corosync.conf:totem.join", 50, 60)
-    nodes.plans = {"corosync.plan": Plan((known,)).to_dict()}
+    nodes.plans = {"corosync.managed": Plan((known,)).to_dict()}
     nodes.facts["ha-host1"]["node"] = to_dict(observed("ha-host1", answered=True, pacemaker=True))
     deployed.planned("planned")
     done = {"result": True, "changes": {"x": "y"}, "plan": Plan((known, new)).to_dict()}
@@ -229,7 +229,10 @@ def test_nodes_refuse_a_pillar_that_was_edited_after_the_plan(deployed, nodes, c
 def test_permission_for_anything_covers_only_what_was_planned(deployed, nodes):
     change = Change(Action.UPDATE, "cib:primitive/vm-db1", "a", "b")
     planned = change.hitting("db1", Disruption.RESOURCE_RESTART)
-    nodes.plans = {"pacemaker.plan": Plan((planned,)).to_dict(), "ocfs2.plan": {"later": "a disk"}}
+    nodes.plans = {
+        "pacemaker.configured": Plan((planned,)).to_dict(),
+        "ocfs2.formatted": {"later": "a disk"},
+    }
     deployed.__pillar__["kvmha_allow"] = "cluster_stop"
     allowed = allowance(pillar_of_nodes(deployed, nodes))
     assert allowed.covers(planned)
@@ -264,7 +267,7 @@ def without_host3(deployed, nodes):
 
 def test_a_deployment_leaves_out_a_node_in_maintenance(without_host3, nodes):
     token = Change(Action.UPDATE, "corosync.conf:totem.token", 1000, 2000)
-    nodes.plans = {"corosync.plan": Plan((token,)).to_dict()}
+    nodes.plans = {"corosync.managed": Plan((token,)).to_dict()}
     assert "ha-host3 is skipped" in without_host3.planned("planned")["comment"]
     ret = without_host3.states_applied("it", ["ha-host2", "ha-host3"], "kvmha.node.configured")
     assert ret["result"] and list(ret["changes"]["ret"]) == ["ha-host2"]
@@ -278,7 +281,7 @@ def test_one_node_cannot_have_a_member_left_out(without_host3, nodes):
 
 def test_what_all_nodes_must_agree_on_waits_for_the_end_of_a_maintenance(without_host3, nodes):
     key = Change(Action.UPDATE, "corosync:authkey", "a", "b", Disruption.CLUSTER_STOP)
-    nodes.plans = {"corosync.authkey_plan": Plan((key,)).to_dict()}
+    nodes.plans = {"corosync.authkey_managed": Plan((key,)).to_dict()}
     without_host3.__pillar__["kvmha_allow"] = "cluster_stop"
     ret = without_host3.planned("planned")
     assert ret["result"] is False and "corosync:authkey needs all nodes" in ret["comment"]

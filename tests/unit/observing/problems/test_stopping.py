@@ -7,8 +7,8 @@ from kvmha.core.plan import Plan
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.stopping import resets
 from kvmha.operations.host.removal import on_node as removal
-from kvmha.operations.host.rolling_restart import on_node as rolling_restart
 from kvmha.stack.fencing.desired_watchdog import reset
+from kvmha.stack.handlers import restart
 from kvmha.stack.services import cluster_services
 from tests.support.observed import observed
 
@@ -24,7 +24,7 @@ def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_non
     "stop",
     [
         lambda runner: cluster_services.hold(runner, "ha-host1"),
-        lambda runner: rolling_restart.apply(runner, None, Plan(base="ha-host1"), None),
+        lambda runner: restart.apply(runner, None, Plan(base="ha-host1"), None),
         lambda runner: removal.leave(runner, "ha-host1"),
     ],
     ids=["hold", "rolling restart", "removal"],

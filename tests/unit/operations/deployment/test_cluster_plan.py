@@ -103,8 +103,8 @@ def answer(*plans: StepPlan, is_able: bool = False, quorate: bool = True) -> Sim
 
 def test_an_error_stops_a_deployment_unless_something_comes_before_it():
     steps = [
-        Step("a", "state", "kvmha.packages_plan"),
-        Step("b", "state", "libvirt_network.plan"),
+        Step("a", "state"),
+        Step("b", "state"),
     ]
     error = StepPlan(Plan(), error="libvirt does not run")
     new = answer(StepPlan(Plan((HOSTS,))), error)
@@ -119,7 +119,7 @@ def test_an_error_stops_a_deployment_unless_something_comes_before_it():
 
 
 def test_of_two_nodes_that_plan_for_the_cluster_the_quorate_one_counts():
-    steps = [Step("a", "state", "pacemaker.plan", is_once=True)]
+    steps = [Step("a", "state", is_once=True)]
     alone = answer(StepPlan(Plan((VM, TOKEN))), is_able=True, quorate=False)
     answers = {"ha-host1": alone, "ha-host2": answer(StepPlan(Plan((VM,))), is_able=True)}
     (part,) = cluster_plan.parts(steps, answers).values()

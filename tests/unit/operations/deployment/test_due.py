@@ -6,9 +6,8 @@ from kvmha.core.plan import Change, Plan
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
 from kvmha.operations.deployment.due import due
-from kvmha.operations.deployment.stages import rows
+from kvmha.operations.deployment.stages import MasterStep, rows
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.steps import MasterStep
 from tests.support.observed import observed
 
 

@@ -15,7 +15,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.deployment import preview, system_plan
 from kvmha.stack.node_calls import SYNC
-from kvmha.stack.stages.node_steps import LIVE
+from kvmha.stack.stages.node_steps import RUNNING_VMS
 from tests.support.observed import observed
 from tests.support.planning_nodes import PlanningNodes
 
@@ -26,7 +26,7 @@ TOKEN = Change(Action.UPDATE, "corosync.conf:totem.token", "5000", "10000")
 def nodes(facts, spec):
     """Return the minions of a cluster that is yet to be made."""
     made = PlanningNodes(facts, spec)
-    made.plans["corosync.plan"] = Plan((TOKEN,)).to_dict()
+    made.plans["corosync.managed"] = Plan((TOKEN,)).to_dict()
     return made
 
 
@@ -55,7 +55,7 @@ def test_an_unreadable_proof_is_no_reason_to_fence(plan, nodes):
 
 def test_all_that_speaks_against_it_is_told_at_once(plan, nodes):
     nodes.away.add("ha-host3")
-    nodes.plans["ocfs2.plan"] = {"error": "refused: it carries ext4", "is_refused": True}
+    nodes.plans["ocfs2.formatted"] = {"error": "refused: it carries ext4", "is_refused": True}
     data = plan()
     silent, refused = data["problems"]
     assert silent.startswith("ha-host3: its minion does not respond")
@@ -131,7 +131,7 @@ def test_no_answer_of_a_node_ends_in_a_traceback_or_begins_a_line(plan, nodes, k
 def test_a_vm_that_cannot_be_planned_blocks_nothing_and_is_promised_no_start(plan, nodes):
     starting = Plan(placement={"vm-web1": ((), ("ha-host2",))}).to_dict()
     broken = {"error": "web1.xml is not valid XML", "is_refused": False}
-    nodes.plans = {"libvirt_domain.plan": broken, "pacemaker.plan": starting}
+    nodes.plans = {"libvirt_domain.defined": broken, "pacemaker.configured": starting}
     data = plan()
     assert data["result"] and not data["starts"]
     assert data["health"] == ["ha-host1: web1.xml is not valid XML"]
@@ -149,7 +149,7 @@ def differs(nodes, *lines):
 
 
 def test_what_is_applied_live_needs_permission_and_no_restart(plan, nodes):
-    nodes.plans[LIVE] = Plan((UNPLUG,)).to_dict()
+    nodes.plans[RUNNING_VMS.state] = Plan((UNPLUG,)).to_dict()
     differs(nodes, UNPLUG.text())
     assert "{resource_restart: [web1]}" in plan()["permission"]
     data = plan(allow={"resource_restart": ["web1"]})
@@ -166,7 +166,7 @@ def test_what_is_applied_live_needs_permission_and_no_restart(plan, nodes):
     ],
 )
 def test_a_disk_that_a_guest_still_has_is_neither_deleted_nor_given_away(plan, nodes, change):
-    nodes.plans[LIVE] = Plan((change,)).to_dict()
+    nodes.plans[RUNNING_VMS.state] = Plan((change,)).to_dict()
     differs(nodes, UNPLUG.text().replace("data", "data2"))
     assert plan()["problems"] == []
     differs(nodes, UNPLUG.text())
@@ -192,8 +192,8 @@ def test_a_stop_needs_permission_for_all_and_covers_what_is_written_meanwhile(pl
     )
     longer = Change(Action.UPDATE, "sysconfig:sbd:SBD_WATCHDOG_TIMEOUT", "15", "30", stop)
     nodes.plans = {
-        "corosync.plan": Plan((moved,)).to_dict(),
-        "sbd.plan": Plan((longer,)).to_dict(),
+        "corosync.managed": Plan((moved,)).to_dict(),
+        "sbd.managed": Plan((longer,)).to_dict(),
     }
     nodes.facts["ha-host1"]["cluster_wide"] = {"plan": to_dict(Plan((moved,)))}
     data = plan(allow={"cluster_stop": ["ha-host2"]})

@@ -67,13 +67,15 @@ def test_only_what_a_bare_host_can_see_is_announced(master, nodes, spec):
     def created():
         return {item["address"].partition(":")[0] for item in system_plan.plan(master)["plan"]}
 
-    nodes.plans["libvirt_domain.plan"] = domain.plan(spec, spec.vms[0], domain.Observed()).to_dict()
-    for function, kind in {
-        "clvm.lv_plan": "lv",
-        "gfs2.plan": "gfs2",
-        "ocfs2.plan": "ocfs2",
+    nodes.plans["libvirt_domain.defined"] = domain.plan(
+        spec, spec.vms[0], domain.Observed()
+    ).to_dict()
+    for state, kind in {
+        "clvm.lv_present": "lv",
+        "gfs2.formatted": "gfs2",
+        "ocfs2.formatted": "ocfs2",
     }.items():
-        nodes.plans[function] = Plan((Change(Action.CREATE, f"{kind}:x", None, "new"),)).to_dict()
+        nodes.plans[state] = Plan((Change(Action.CREATE, f"{kind}:x", None, "new"),)).to_dict()
     assert created() >= {"domain", "lv", "gfs2", "ocfs2"}
     back_up(master)
     assert created() == {"master", "ocfs2"}
@@ -85,14 +87,16 @@ def test_a_cluster_that_is_built_again_on_blank_disks_is_new(master, nodes, exam
     master = replace(master, pillar={"kvmha": example("lab")})
     nodes.steps = steps(load(example("lab")))
     assert system_plan.plan(master)["problems"]
-    nodes.plans["ocfs2.plan"] = Plan((Change(Action.CREATE, "ocfs2:x", None, "new"),)).to_dict()
+    nodes.plans["ocfs2.formatted"] = Plan(
+        (Change(Action.CREATE, "ocfs2:x", None, "new"),)
+    ).to_dict()
     data = system_plan.plan(master)
     assert data["impact"] and not data["problems"]
 
 
 def test_a_refusal_stays(master, nodes):
     back_up(master)
-    nodes.plans["gfs2.plan"] = {"error": "refused: it contains ext4", "is_refused": True}
+    nodes.plans["gfs2.formatted"] = {"error": "refused: it contains ext4", "is_refused": True}
     assert system_plan.plan(master)["problems"] == ["ha-host1: refused: it contains ext4"]
 
 

@@ -2,25 +2,25 @@
 
 from __future__ import annotations
 
-import importlib.util
-
 import pytest
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.operations.host.maintenance import on_node as maintenance
 from kvmha.stack.fencing import start_delay
+from kvmha.stack.handlers import StepContext
+from kvmha.stack.handlers.services import Services
+from kvmha.stack.host import host
 from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar.document import PLANNED, digest, own_document
 from kvmha.stack.services import cluster_services
-from tests.conftest import ROOT
 
 START = Plan((Change(Action.RUN, "service:pacemaker.start", "inactive", "start"),))
 
 
 @pytest.fixture
 def start(example, tmp_path, monkeypatch):
-    """Return a function that calls a module; it returns whether systemd then skips the delay."""
+    """Return a function that starts the services, and returns whether systemd skips the delay."""
     drop_in, loaded, skipped = tmp_path / "start.conf", [False], []
     monkeypatch.setattr(start_delay, "_DROP_IN", drop_in)
 
@@ -32,28 +32,17 @@ def start(example, tmp_path, monkeypatch):
 
     monkeypatch.setattr(Runner, "run", staticmethod(run))
 
-    def module(name, pillar):
-        source = importlib.util.spec_from_file_location(name, ROOT / f"_modules/{name}.py")
-        source.loader.exec_module(made := importlib.util.module_from_spec(source))
-        made.__pillar__, made.__opts__ = pillar, {"id": "ha-host1"}
-        made.__grains__ = {}
-        return made
-
     def call(*, new=False, was_node=True, **options):
         pillar = {"kvmha": example("lab")}
         pillar[PLANNED] = {"pillar": digest(own_document(pillar)), "new": new}
-        kvmha = module("kvmha", pillar)
-        kvmha._services = lambda *_: (Plan(), Plan(), START)
-        monkeypatch.setattr(kvmha.host, "was_node", lambda: was_node)
+        minion = Minion(Runner(), {"id": "ha-host1"}, pillar)
+        monkeypatch.setattr(Services, "_parts", lambda _: (Plan(), Plan(), START))
+        monkeypatch.setattr(host, "was_node", lambda: was_node)
         monkeypatch.setattr(cluster_services, "wait_online", lambda *_: None)
-        salt = {"kvmha.services_apply": lambda _: kvmha.services_apply(expect="x")}
-        monkeypatch.setattr(Plan, "refuse_stale", lambda *_: None)
         if options:
-            maintenance.start(
-                Minion(Runner(), kvmha.__opts__, pillar, salt=salt).as_node(), **options
-            )
+            maintenance.start(minion.as_node(), **options)
         else:
-            kvmha.services_apply(expect="x")
+            Services(StepContext(minion)).apply(None)
         assert not drop_in.exists() and not loaded[-1]
         return skipped.pop()
 

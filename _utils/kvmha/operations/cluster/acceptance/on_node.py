@@ -11,6 +11,8 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption
 from kvmha.operations.cluster.acceptance import denials, folder
 from kvmha.operations.cluster.acceptance.record import Audit
+from kvmha.stack import handlers
+from kvmha.stack.handlers import StepContext
 from kvmha.stack.handlers.desired_cib import of_one_vm
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
@@ -56,7 +58,7 @@ def refuse_foreign(seen: Mapping[str, Traces]) -> None:
 
 @looks
 def traces(here: NodeContext) -> Traces:
-    """Return what has the name of the test's VM."""
+    """Return the folders, resource and domain that have the name of the test's VM."""
     root = cib.parse(pacemaker.query(here.runner) or cib.EMPTY)
     resources = root.xpath("configuration/resources//primitive[@id=$id]", id=RESOURCE)
     path = "string(instance_attributes/nvpair[@name='config']/@value)"
@@ -73,7 +75,7 @@ def create(here: NodeContext) -> None:
     if traces(here) != Traces():
         raise Refused(f"{NAME} exists already", hint=_RENAME)
     folder.make(home.mount)
-    minion.salt["libvirt_domain.apply"](minion.document, NAME)
+    handlers.domain.Domain(StepContext.of(minion), NAME).apply_guarded()
     desired = of_one_vm(minion.pillar, minion.grains, here.cluster, NAME)
     # The number of VMs can enter the timeouts of the others.
     for other in desired.tree.xpath("*/*[not(@* = $id)]", id=RESOURCE):

@@ -1,29 +1,26 @@
-"""Ask Salt's modules on this node for the changes that ``as_found`` holds back."""
+"""The changes on this node that ``as_found`` holds back."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from functools import partial
+from collections.abc import Callable, Mapping
 from typing import Any
 
-from salt.exceptions import CommandExecutionError
-
-from kvmha.core.plan import Plan
-from kvmha.jobs.salt_adapter.modules import guard
+from kvmha.core.errors import KvmhaError, of_system
+from kvmha.stack import handlers
+from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.node_calls import Minion, looks
 from kvmha.stack.pillar import load
-from kvmha.stack.pillar.document import own_document
 
-# Who plans for each part of ``as_found``.
-_PLANS = {
-    "packages": ("kvmha.packages_plan",),
-    "hosts": ("kvmha.names_plan",),
-    "firewall": ("kvmha.firewall_plan",),
-    "corosync": ("corosync.plan",),
-    "sbd": ("sbd.plan", "sbd.device_plan"),
-    "libvirt": ("libvirt_domain.host_plan",),
-    "services": ("kvmha.services_plan", "kvmha_notifications.plan"),
-    "fencing": ("pacemaker.plan",),
+# The handlers of each part of ``as_found``.
+_HANDLERS: dict[str, Callable[[StepContext], list[Handler]]] = {
+    "packages": lambda here: [handlers.packages.Packages(here)],
+    "hosts": lambda here: [handlers.host.Names(here)],
+    "firewall": lambda here: [handlers.host.Firewall(here)],
+    "corosync": lambda here: [handlers.corosync.Conf(here)],
+    "sbd": lambda here: [handlers.sbd.Settings(here), handlers.sbd.Headers(here)],
+    "libvirt": lambda here: [handlers.libvirt_host.Settings(here)],
+    "services": lambda here: [handlers.services.Services(here), handlers.units.Notifications(here)],
+    "fencing": lambda here: [handlers.cib.Cib(here)],
 }
 
 
@@ -33,25 +30,26 @@ def differences(minion: Minion, document: Mapping[str, Any]) -> dict[str, list[s
 
     Anybody may have sent ``document``, so it is guarded like the ``spec`` of a public function.
     """
-    salt = {"__opts__": minion.opts, "__pillar__": minion.pillar}
-    return guard(partial(_differences, minion), salt, changes=False)(spec=document)
+    from kvmha.jobs.salt_adapter.step_context import guarded_read  # noqa: PLC0415 - ADR 80
+
+    return guarded_read(StepContext(minion, document), _differences)
 
 
-def _differences(minion: Minion, spec: Mapping[str, Any]) -> dict[str, list[str]]:
-    document = own_document(minion.pillar, spec)
-    parts = load(document).as_found
-    lines = {"anyway": [line for part in _PLANS for line in _changes(minion, document, part)]}
+def _differences(here: StepContext) -> dict[str, list[str]]:
+    parts = load(here.document).as_found
+    lines = {"anyway": [line for part in _HANDLERS for line in _changes(here, part)]}
     for part in parts:
-        managed = {**document, "as_found": [other for other in parts if other != part]}
-        lines[part] = [it for it in _changes(minion, managed, part) if it not in lines["anyway"]]
+        document = {**here.document, "as_found": [other for other in parts if other != part]}
+        changes = _changes(StepContext(here.minion, document), part)
+        lines[part] = [line for line in changes if line not in lines["anyway"]]
     return lines
 
 
-def _changes(minion: Minion, document: Mapping[str, Any], part: str) -> list[str]:
+def _changes(here: StepContext, part: str) -> list[str]:
     lines = []
-    for function in _PLANS[part]:
+    for handler in _HANDLERS[part](here):
         try:
-            lines += [it.text() for it in Plan.from_dict(minion.salt[function](document)).changes]
-        except CommandExecutionError as error:
-            lines.append(str(error))
+            lines += [change.text() for change in handler.plan().changes]
+        except (KvmhaError, OSError) as error:
+            lines.append(str(of_system(error) if isinstance(error, OSError) else error))
     return lines

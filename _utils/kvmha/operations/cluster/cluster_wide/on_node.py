@@ -47,7 +47,9 @@ def plan_changes(here: NodeContext) -> Plan:
 @acts
 def add_journals(here: NodeContext, filesystem: str) -> None:
     """Add the journals for new nodes to a GFS2 ``filesystem``."""
-    here.minion.salt["gfs2.apply"](filesystem, here.minion.document)
+    from kvmha.stack.handlers import StepContext, filesystems  # noqa: PLC0415 - ADR 80
+
+    filesystems.Gfs2(StepContext.of(here.minion), filesystem).apply_guarded()
 
 
 @acts

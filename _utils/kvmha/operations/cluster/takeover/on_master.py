@@ -16,12 +16,11 @@ from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.key import on_master as cluster_key
 from kvmha.operations.deployment import system_survey
-from kvmha.operations.deployment.stages import rows
+from kvmha.operations.deployment.stages import KEYS_KNOWN, rows
 from kvmha.operations.deployment.survey import Answers
 from kvmha.operations.vm.migration import on_master as migration
 from kvmha.stack.corosync import authkey, node_key
 from kvmha.stack.corosync.corosync import AUTHKEY
-from kvmha.stack.stages.steps import MasterStep
 
 
 def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
@@ -91,7 +90,6 @@ def _key(job: Job, nodes: Answers) -> Iterator[Step]:
 
 
 def _migration_keys(job: Job, answers: Answers) -> Iterator[Step]:
-    states = {row.state for row in rows(job.cluster) if isinstance(row, MasterStep)}
-    if "kvmha.migration_keys_known" in states:
+    if any(row.id == KEYS_KNOWN for row in rows(job.cluster)):
         todo = migration.of_answers(job.master, job.cluster, answers)
         yield Step(todo, lambda: Plan.from_dict(migration.apply(job.master)))

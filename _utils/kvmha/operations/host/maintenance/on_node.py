@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from kvmha.core.plan import Plan
+from kvmha.stack import handlers
 from kvmha.stack.fencing.start_delay import start_delay
+from kvmha.stack.handlers import StepContext
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.resources import system_room
 from kvmha.stack.resources import system_standby as standby
@@ -20,7 +22,7 @@ def plan_standby(here: NodeContext, hosts: Sequence[str], reason: str) -> Plan:
 
 @acts
 def set_standby(here: NodeContext, hosts: Sequence[str], reason: str, expect: str | None) -> Plan:
-    """Apply that plan. Wait for the moves even if it is empty: a killed run may have begun them."""
+    """Apply ``plan_standby``. Always wait for the moves: a killed run may have begun them."""
     return standby.apply(here.runner, standby.standby(hosts, reason), expect, here.tell)
 
 
@@ -50,23 +52,27 @@ def start(here: NodeContext, *, delay: bool) -> None:
     """
     with start_delay(here.runner, skip=not delay):
         cluster_services.release(here.runner)
-        here.minion.salt["kvmha.services_apply"](here.minion.document)
+        _services(here).apply_guarded()
     cluster_services.wait_online(here.runner, here.cluster, here.node)
 
 
 @looks
 def plan_services(here: NodeContext) -> Plan:
     """Return the services that this node lacks."""
-    return Plan.from_dict(here.minion.salt["kvmha.services_plan"](here.minion.document))
+    return _services(here).plan()
 
 
 @acts
 def install_services(here: NodeContext, expect: str) -> Plan:
-    """Apply that plan."""
-    return Plan.from_dict(here.minion.salt["kvmha.services_apply"](here.minion.document, expect))
+    """Apply ``plan_services``."""
+    return _services(here).apply_guarded(expect)
 
 
 @looks
 def plan_memory(here: NodeContext) -> Plan:
     """Return the change of this node's capacity in the CIB."""
     return system_room.plan(here.runner, here.cluster, here.node, system_room.ordinary_memory())
+
+
+def _services(here: NodeContext) -> handlers.Handler:
+    return handlers.services.Services(StepContext.of(here.minion))

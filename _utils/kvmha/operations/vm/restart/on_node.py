@@ -36,8 +36,10 @@ from kvmha.stack.vms.vm_power import cut_power
 @looks
 def plan_restart(here: NodeContext, vm: str, to: str, force: bool) -> Plan:
     """Return ``plan``; raise Refused if the VM is busy, or has changes that are not deployed."""
+    from kvmha.stack.handlers import StepContext, domain  # noqa: PLC0415 - ADR 80
+
     folder, todo = here.cluster.folder_of(here.vm(vm)), plan(here.runner, vm, to, force=force)
-    missing = Plan.from_dict(here.minion.salt["libvirt_domain.plan"](here.minion.document, vm))
+    missing = domain.Domain(StepContext.of(here.minion), vm).plan()
     if todo.disruption and missing:
         lines = "; ".join(change.text() for change in missing.changes)
         text = f"{vm} would start without these changes, which are not deployed: {lines}"
@@ -110,7 +112,7 @@ def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
 def _rehearse(
     runner: Runner, text: str, resource: str, target: str
 ) -> Iterator[tuple[Consequence, ...]]:
-    """Yield what the cluster does with both constraints, then with one, then with none."""
+    """Yield the cluster's actions with both constraints, then with one, then with none."""
     stop = partial(_stop, resource=resource, target=target, seconds=600)
     for change in (stop, partial(steering.let_start, resource=resource), steering.forget):
         change(root := cib.parse(text))
@@ -147,7 +149,7 @@ def apply(
     tell: Callable[[str], None] = lambda _: None,
     while_stopped: Callable[[], None] = lambda: None,
 ) -> Plan:
-    """Carry out ``todo``, and return what happened.
+    """Carry out ``todo``, and return the changes made.
 
     If this process dies, the VM starts after ``seconds``. ``force`` cuts its power, if it runs
     here. Raises KvmhaError when the VM did not stop or did not start.

@@ -194,18 +194,20 @@ def test_a_half_moved_vm_starts_again_and_the_edit_can_be_undone(site, step):
 
 
 @pytest.mark.slow
-def test_the_state_of_a_highstate_moves_a_vm_with_the_pillars_permission(site):
+def test_the_state_of_a_highstate_moves_a_vm_with_the_pillars_permission(site, monkeypatch):
     site.create(heartbeat="serial")
     site.edit()
     opts = {"id": NODE, "test": False}
-    module = {"__opts__": opts, "__salt__": {}}
+    module = {"__opts__": opts, "__salt__": {}, "__grains__": {}}
     module["__name__"] = "libvirt_disk"
     exec((ROOT / "_modules/libvirt_disk.py").read_text(), module)
-    module["Runner"] = lambda: site.runner
+    monkeypatch.setattr("kvmha.jobs.salt_adapter.step_context.Runner", lambda: site.runner)
     salt = {f"libvirt_disk.{name}": module[name] for name in ("plan", "apply")}
     for allow, result in (("none", False), ("resource_restart", True)):
         module["__pillar__"] = {"kvmha": site.pillar | {"allow": allow}}
-        state = converged(salt, opts, "disks", "libvirt_disk.plan", None, allow="reload")
+        state = converged(
+            salt, opts, "disks", "libvirt_disk.plan", "libvirt_disk.apply", None, allow="reload"
+        )
         assert state["result"] is result, state["comment"]
     site.assert_done()
 

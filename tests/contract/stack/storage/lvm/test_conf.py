@@ -55,7 +55,7 @@ class Host:
 
     def deploy(self, spec) -> list[str]:
         """Return the patterns after a deployment, which must converge without disruption."""
-        assert "clvm.config_plan" in [step.function for step in steps(spec)]
+        assert "clvm.configured" in [step.state for step in steps(spec)]
         assert apply_config(spec, root=self.root).disruption is Disruption.NONE
         assert not plan_config(spec, self.root)
         return lvm_filter.parse(lvm_conf.parse(self.conf).get("devices/global_filter", ""))
