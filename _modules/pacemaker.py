@@ -201,7 +201,7 @@ def export(cib_file: str | None = None, text: str = "") -> dict[str, Any]:
         salt ha-host1 pacemaker.export --out=yaml
         salt-call --local pacemaker.export cib_file=/root/cib.xml --out=yaml
     """
-    known = {} if text else secrets_of(__pillar__)  # the keys would tell who guesses values
+    known = {} if text else secrets_of(__pillar__)  # the keys would confirm a guessed value
     configuration = resources_system.export(Runner(), known, own_path(__opts__, cib_file), text)
     return {"cib": configuration, "agents": "report"}
 

@@ -413,12 +413,12 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
 
 
 def _is_printed(function: str) -> bool:
-    """Tell whether who asked for ``function`` has read all on standard error: see ``_print``."""
+    """Return True if the caller of ``function`` sees the summary that ``_print`` shows."""
     return is_for_people(__opts__, function) and not __opts__.get("quiet")
 
 
 def _show_progress(is_shown: bool) -> contextlib.AbstractContextManager[None]:
-    """Show what nodes tell, such as percents of a copy, where there is a display."""
+    """Show the nodes' progress lines, such as the percentage of a copy, if there is a display."""
     return heard(__opts__, members.nodes, progress.note) if is_shown else contextlib.nullcontext()
 
 

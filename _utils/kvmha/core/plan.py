@@ -1,4 +1,4 @@
-"""A plan: what would change, where, from what to what, and what that costs those who run on it."""
+"""A plan: a list of changes, each with its address, old and new value, and disruption."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def differences(
     disruption: Disruption = Disruption.NONE,
     same: Callable[[str, Any, Any], bool] = lambda _key, old, new: bool(old == new),
 ) -> tuple[Change, ...]:
-    """Return what makes the values of ``current`` be those of ``desired``; others are left alone.
+    """Return the changes from ``current`` to the values in ``desired``; other keys are kept.
 
     None is a value that is not to be there. Addresses are ``prefix`` and the key. ``same`` gets
     key, old and new value where there are both, and tells whether they mean the same.
@@ -48,7 +48,7 @@ Placement = tuple[tuple[str, ...], tuple[str, ...]]
 class Plan:
     """An ordered list of changes; empty means that all is in the desired state.
 
-    ``base`` identifies what was observed, so that a plan made from something else has
+    ``base`` identifies the observed state, so that a plan made from something else has
     another digest. The rest is for the reader and never part of the digest: ``notes``,
     ``placement`` (where each resource that would move runs now, and where it would run),
     ``impact``: sentences that name each host that is fenced and each VM that is away, and
@@ -121,7 +121,7 @@ class Plan:
     def refuse_stale(self, expect: str | None) -> None:
         """Raise StalePlan unless this is the plan whose digest is ``expect``; None expects any.
 
-        An empty plan is never stale: somebody else has done what was to be done.
+        An empty plan is never stale: somebody else has made the changes.
         """
         if expect and self and self.digest != expect:
             raise StalePlan(
@@ -130,7 +130,7 @@ class Plan:
             )
 
     def carry_out(self, expect: str | None, act: Callable[[], object]) -> Plan:
-        """Call ``act``, which does what this plan says, unless it is empty; return the plan.
+        """Call ``act``, which applies this plan, unless the plan is empty; return the plan.
 
         Raises StalePlan, and does nothing, where ``refuse_stale`` refuses it.
         """
@@ -151,7 +151,7 @@ class Plan:
         return {change.address: {"old": change.old, "new": change.new} for change in self.changes}
 
     def to_dict(self) -> dict[str, Any]:
-        """Return plain data that ``from_dict`` reads back; what the modules return."""
+        """Return the plain data that the modules return, and that ``from_dict`` reads."""
         return {
             "changes": [change_to_dict(change) for change in self.changes],
             "base": self.base,
@@ -207,14 +207,14 @@ class Plan:
 
 
 def at_next_start(vm: str, *, is_written: bool = False) -> str:
-    """Return what is told of a VM that is ``pending``; a restart helps once all ``is_written``."""
+    """Return the note for a VM that is ``pending``; a restart helps once all ``is_written``."""
     when = "to restart it" if is_written else "after the deployment"
     text = f"restart pending: the changes to {vm} take effect at its next start"
     return f"{text}; {when}: {restart_command(vm)}"
 
 
 def restart_command(vm: str) -> str:
-    """Return what to type to restart ``vm``."""
+    """Return the command that restarts ``vm``."""
     return shlex.join(["salt-run", "kvmha.restart_vm", vm, f"confirm={vm}"])
 
 

@@ -241,10 +241,10 @@ def disruptive(
 ) -> Callable[[Callable[P, R]], Callable[..., Any]]:
     """Return a decorator for a function that interrupts something, outside of any plan.
 
-    The function gets two more arguments. ``confirm`` must be the name of what is hit: the value
+    The function gets two more arguments. ``confirm`` must be the name of the target: the value
     of the argument ``hits``, or the cluster's name in the minion's pillar. With ``test``, by
-    default the minion's test mode, nothing is done and ``would`` says what would be. ``act``
-    says what happens, for the user; ``{node}`` in it is the argument ``node``.
+    default the minion's test mode, nothing is done and the result has the key ``would``. ``act``
+    describes the effect for the user; ``{node}`` in it is the argument ``node``.
     """
 
     def decorate(function: Callable[P, R]) -> Callable[..., Any]:

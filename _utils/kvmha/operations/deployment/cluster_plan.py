@@ -20,7 +20,7 @@ from kvmha.stack.resources import desired as resources_desired
 from kvmha.stack.stages.steps import Kind, Step
 
 KEY = "corosync:authkey"
-CLUSTER = "cluster"  # who has what is done once
+CLUSTER = "cluster"  # the owner of the changes that only the leader makes
 REFUSED, LATER, VM_BROKEN = "STEP_REFUSED", "LATER", "VM_BROKEN"  # see ``unplanned``
 
 _LONG = 160  # characters of a line
@@ -28,14 +28,14 @@ _LONG = 160  # characters of a line
 
 @immutable
 class Part:
-    """The plans of one step, by who has them; ``allow`` is what it may disrupt by itself."""
+    """The plans of one step by node or other owner; ``allow`` is the step's own permission."""
 
     plans: Mapping[str, Plan]
     allow: str = "reload"
 
     @property
     def pending(self) -> list[str]:
-        """Who has changes."""
+        """The owners that have changes."""
         return [who for who, plan in self.plans.items() if plan]
 
     @property
@@ -57,22 +57,22 @@ class Part:
 
 @immutable
 class Line:
-    """A change, and all who have it."""
+    """A change, and the nodes or other owners that have it."""
 
     who: tuple[str, ...]
     change: Change
 
     def owners(self, nodes: Collection[str]) -> str:
-        """Return who has it; ``nodes`` are those of the cluster."""
+        """Return the owners as text; ``nodes`` are those of the cluster."""
         return "all nodes" if len(nodes) > 1 and {*self.who} == {*nodes} else ", ".join(self.who)
 
     def text(self, nodes: Collection[str] = ()) -> str:
-        """Return it for a person."""
+        """Return the line as text."""
         return f"{self.owners(nodes)}: {brief(self.change)}"
 
 
 def brief(change: Change) -> str:
-    """Return ``change`` without what two long values have in common at their start and end."""
+    """Return ``change`` as text, without the common start and end of two long values."""
     old, new = str(change.old).split(), str(change.new).split()
     if change.action is not Action.UPDATE or len(change.text()) <= _LONG or old == new:
         return change.text()
@@ -88,7 +88,7 @@ def brief(change: Change) -> str:
 class ClusterPlan:
     """The changes of a deployment, in order. ``refused`` are the lines that need permission.
 
-    ``whole`` has all changes, and what they mean for hosts and VMs.
+    ``whole`` has all changes, and their effects on hosts and VMs.
     """
 
     lines: tuple[Line, ...] = ()
@@ -186,7 +186,7 @@ def in_order(
 ) -> dict[str, Part]:
     """Return the plans of ``steps``, each change of Pacemaker's where it is made.
 
-    One step plans all of them, since only the whole tells what the cluster would do.
+    One step plans all of them, since the cluster's actions follow only from the whole.
     """
     ordered = dict(listed)
     ids = {step.arguments["part"]: step.id for step in steps if step.kind is Kind.CIB}
@@ -233,7 +233,7 @@ def unplanned_vms(steps: Sequence[Step], answers: Answers) -> set[str]:
 def joined(listed: Iterable[Part], allow: Allowance) -> ClusterPlan:
     """Return ``listed`` as one plan; a change that several have is one line of it.
 
-    ``allow`` is what run and pillar permit.
+    ``allow`` is the permission of the run and the pillar.
     """
     lines: dict[str, Line] = {}
     refused = []

@@ -11,11 +11,10 @@ from typing import Any
 
 from kvmha.core.address import Address
 from kvmha.core.plan import Change, Disruption, Plan
-from kvmha.operations.deployment.stages import before_start
 from kvmha.operations.deployment.survey import Answers, StepPlan
 from kvmha.stack.corosync.diff import diff
 from kvmha.stack.corosync.format_conf import Section, flatten
-from kvmha.stack.stages.steps import Kind, Step
+from kvmha.stack.stages.steps import Kind, Step, before_start
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
@@ -39,7 +38,7 @@ def to_come(written: Section, running: Section, desired: Section) -> list[Change
 
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:
-    """Return the changes that any node has found, each address once and at its highest price."""
+    """Return the changes of all nodes, each address once and with its highest disruption."""
     changes = Plan.joined(answer.cluster_wide.plan for answer in answers.values()).changes
     by_price = sorted(changes, key=lambda change: change.disruption)
     return tuple({change.address: change for change in by_price}.values())
@@ -68,7 +67,7 @@ def disks(plan: Mapping[str, Any]) -> set[str]:
 def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
     """Return the nodes' plans as they are once ``todo`` is done.
 
-    What they write while the cluster is stopped costs nothing more, and needs no other restart.
+    Settings that are written while the cluster is stopped disrupt nothing, and need no restart.
     """
     done = {change.address for change in todo.changes}
     done |= {f"running:{address}" for address in done}

@@ -1,4 +1,4 @@
-"""What a run of the orchestration did, for people and for programs."""
+"""The report of an orchestration's run, for people and for programs."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from kvmha.stack.fencing.failover_result import FailoverResult
 
 # States whose ID would read as the opposite of their failure.
 _PLANNING = ("kvmha.spec_valid", "kvmha.planned")
-# States of nodes whose notes say what a change has cost, or has left behind.
+# States of nodes whose notes report a change's pauses or leftovers.
 _NOTING = ("libvirt_disk.", "kvmha_maintenance.nodes_forgotten", "pacemaker.vm_absent")
 _SKIPPED = ("One or more requisite failed", "State was not run because")
 
@@ -56,12 +56,12 @@ def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
 
     Keys: ``result``, ``seconds``, ``stages`` ([{name, seconds}] in order; with ``is_idle`` if
     nothing was due), ``outline`` (for ``text``; it may change in any release), ``changes``
-    (how many), ``changed`` ([lines], as in the plan: with old and new values and what they cost;
-    what is the same on several nodes is one), ``pending`` ([VMs] that take a change when they next
-    start), ``notes`` ([lines] on pauses and leftovers), ``kept`` ([lines] of what is not in the
+    (how many), ``changed`` ([lines], as in the plan: with old and new values and their impact;
+    equal changes on several nodes are one), ``pending`` ([VMs] that take a change when they next
+    start), ``notes`` ([lines] on pauses and leftovers), ``kept`` ([lines] for objects not in the
     pillar), ``failover`` (None, or seconds, detection, fencing, start, fenced, host), ``vms`` (a
     sentence) and ``failures`` ([lines]). Texts of nodes are ``printable``. ``results`` that are a
-    list are Salt's own words for what it could not compile.
+    list are Salt's own errors from compiling the states.
     """
     results, errors = printable.data(results), []
     if not (is_compiled := isinstance(results, Mapping)):
@@ -170,7 +170,7 @@ def _stages(ordered: list[tuple[str, Any]]) -> list[dict[str, Any]]:
 def _parts(
     state: Mapping[str, Any], nodes: Mapping[str, str], once: Collection[str]
 ) -> Iterator[Part]:
-    """Yield each change in ``state`` under the name that the plan has for who makes it.
+    """Yield each change in ``state`` under the name of its owner in the plan.
 
     ``nodes`` are the names by minion ID; ``once`` has the addresses planned for the whole cluster.
     """

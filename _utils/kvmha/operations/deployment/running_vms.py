@@ -1,4 +1,4 @@
-"""What the plan of a cluster means for the VMs that run."""
+"""The effects of a cluster's plan on the running VMs."""
 
 from __future__ import annotations
 

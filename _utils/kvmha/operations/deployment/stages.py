@@ -6,7 +6,7 @@ docs/adr/0050-one-table-of-steps.md.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import KW_ONLY, field
 from typing import Any, Protocol
 
@@ -130,11 +130,6 @@ def steps(spec: ClusterSpec) -> tuple[Step, ...]:
         elif row.on_nodes:
             listed.append(row.on_nodes)
     return tuple(step for step in listed if step.handler)
-
-
-def before_start(listed: Sequence[Step]) -> Sequence[Step]:
-    """Return the first steps: those that configure a node before its cluster services start."""
-    return listed[: listed.index(node_steps.RUNNING[0])]
 
 
 def _former_nodes(here: StepContext) -> Handler:

@@ -81,7 +81,7 @@ def as_state(master: Master) -> dict[str, Any]:
 
 @lasts
 def copy(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
-    """Move ``vm``, or move and convert its disks; return what was done."""
+    """Move ``vm``, or move and convert its disks; return the changes."""
     blocks, moved = Blocks(here.runner, here.uri), Plan()
     if relocation_plan.is_due(here.cluster, here.vm(vm)):
         moved = relocation.move(

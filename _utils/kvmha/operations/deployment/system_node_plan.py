@@ -1,4 +1,4 @@
-"""One node's part of a deployment's plan."""
+"""One node's part of a deployment's plan. The master imports this file too: see ADR 80."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.readers import host
 from kvmha.observing.readers.on_node import observe
-from kvmha.operations.cluster.cluster_wide.on_node import plan_changes
 from kvmha.operations.deployment import cluster_plan, cluster_wide
 from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import Answer, answer_of
@@ -40,7 +39,6 @@ from kvmha.stack.host.room import after_growth
 from kvmha.stack.node_calls import Minion, NodeContext, at_work, looks
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import own_document, with_locking
-from kvmha.stack.pillar.system_salt import renew
 from kvmha.stack.stages.node_steps import HAS_KEY
 from kvmha.stack.stages.steps import Kind, Step
 from kvmha.stack.storage import platform as storage_platform
@@ -72,6 +70,8 @@ def report(
     only: Collection[str] | None = None,
 ) -> tuple[ClusterSpec, dict[str, Any]]:
     """Read the pillar again; return its cluster, and the result of ``kvmha_observe.plan``."""
+    from kvmha.stack.pillar.system_salt import renew  # noqa: PLC0415 - ADR 80
+
     pillar = cast(MutableMapping[str, Any], minion.pillar)
     if only is None or HAS_KEY in only:  # a run that changes only VMs adds no keys to the pillar
         renew(minion.opts, pillar, lambda: minion.salt["saltutil.refresh_pillar"](wait=True))
@@ -95,7 +95,7 @@ def _report(
     context = StepContext(minion, document)
     observed = observe(here, USUAL, planned=True)
     is_able, is_first = seen_by(cluster, observed) == here.node, only is None
-    together = _or_error(context, lambda _: plan_changes(here).to_dict()) if is_first else {}
+    together = _or_error(context, lambda _: _cluster_wide(here)) if is_first else {}
     gone = missing_disks(cluster, facts) | cluster_wide.disks(together)
     frozen = cluster_plan.frozen(cluster, observed)
     layers = [] if frozen else growth_layers.observe(here.runner, cluster, foreseen=True)
@@ -145,6 +145,12 @@ def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
     return bool(has_new) and system_offers.is_recorded(here.runner, here.cluster, here.node)
 
 
+def _cluster_wide(here: NodeContext) -> dict[str, Any]:
+    from kvmha.operations.cluster.cluster_wide import on_node  # noqa: PLC0415 - ADR 80
+
+    return on_node.plan_changes(here).to_dict()
+
+
 def _identity(context: StepContext) -> dict[str, Any]:
     return handlers.migration.Trust(context).identity()
 
@@ -163,7 +169,6 @@ def _or_error(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
 
 
 def _guarded(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
-    # The master imports this file too, but never gets here.
     from kvmha.jobs.salt_adapter.step_context import guarded_read  # noqa: PLC0415 - ADR 80
 
     return guarded_read(context, read)

@@ -1,4 +1,4 @@
-"""The CIB that a document asks for, or the part of it that can be written now."""
+"""The desired CIB of a document, or the part of it that can be written now."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _Data = Mapping[str, Any]
 
 
 def of_document(pillar: _Data, grains: _Data, spec: _Data | None, part: str) -> DesiredCib:
-    """Return what ``spec`` wants; a document without a cluster says all of it in ``cib``."""
+    """Return the CIB of ``spec`` up to ``part``; an export has all of it in its key ``cib``."""
     document = own_document(pillar, spec)
     if not is_part(document):
         return of_cluster(pillar, grains, load_own(pillar, document), part)
@@ -49,7 +49,7 @@ def startable(
 
 
 def without(pillar: _Data, grains: _Data, cluster: ClusterSpec, vms: Collection[str]) -> DesiredCib:
-    """Return the whole CIB of ``cluster``, but for ``vms``."""
+    """Return the whole CIB of ``cluster``, without ``vms``."""
     if vms:
         cluster = replace(cluster, vms=tuple(vm for vm in cluster.vms if vm.name not in vms))
     return of_cluster(pillar, grains, cluster, "vms")

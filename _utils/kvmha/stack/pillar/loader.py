@@ -57,7 +57,7 @@ _KEPT = 8  # a plan reads it by turns with and without its passwords, and its lo
 def load(data: Mapping[str, Any]) -> ClusterSpec:
     """Return the cluster that ``data``, the pillar below the key ``kvmha``, describes.
 
-    Takes what YAML and Uyuni's forms produce: ``''`` leaves a field with a default at it,
+    Takes the data of YAML and Uyuni's forms: ``''`` leaves a field with a default at it,
     ``30.0`` is a whole number, ``"true"`` a boolean, a list of nothing but blank items is empty.
     In a form's document, known by its field ``yaml`` (see ``form_yaml``), every blank item is left
     out; elsewhere one beside others is a mistake.
@@ -119,10 +119,10 @@ def allowance(pillar: Mapping[str, Any]) -> Allowance:
 
 
 def load_part(data: Mapping[str, Any]) -> ClusterPart:
-    """Return what ``data``, a document without a cluster, says of corosync and Pacemaker.
+    """Return the settings of corosync and Pacemaker in ``data``, a document without a cluster.
 
-    Raises InvalidInput with all problems of its values. No rule between values is asked, since
-    what stands may break any.
+    Raises InvalidInput with all problems of its values. The rules between values are skipped,
+    since an existing cluster may break any.
     """
     if isinstance(data, Mapping) and set(data) == {"kvmha"}:
         raise InvalidInput("pillar kvmha", [_wrapped()])
@@ -135,7 +135,7 @@ def load_part(data: Mapping[str, Any]) -> ClusterPart:
 
 
 def load_storage(data: Mapping[str, Any]) -> HasStorage:
-    """Return the cluster that ``data`` describes, or what it says of one without Pacemaker.
+    """Return the cluster that ``data`` describes, or the storage of one without Pacemaker.
 
     The latter is a document that names no more than cluster, nodes, storage and consent.
     Raises InvalidInput with all problems.

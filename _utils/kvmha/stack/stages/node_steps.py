@@ -53,6 +53,7 @@ RUNNING = (
         SERVICES,
         "kvmha.services_running",
         lambda here: handlers.services.Services(here),
+        kind=Kind.START,
         affects_all=True,
     ),
     Step(

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import KW_ONLY, field
 from enum import Enum, auto
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from kvmha.core.immutable import immutable
-from kvmha.stack.handlers import Handler, StepContext
 
-HandlerFactory = Callable[[StepContext], Handler]
+if TYPE_CHECKING:
+    from kvmha.stack.handlers import Handler, StepContext
 
 
 class Kind(Enum):
@@ -20,7 +20,8 @@ class Kind(Enum):
     LIBVIRT = auto()  # libvirt's settings
     MIGRATION_KEYS = auto()
     RESCAN = auto()
-    RESTART = auto()  # of the cluster services
+    START = auto()  # of the cluster services
+    RESTART = auto()
     CIB = auto()
     VOLUME = auto()  # creates or extends a logical volume
     ACTIVE_VOLUMES = auto()
@@ -60,7 +61,7 @@ class Step:
 
     id: str
     state: str
-    handler: HandlerFactory | None = None
+    handler: Callable[[StepContext], Handler] | None = None
     arguments: Mapping[str, Any] = field(default_factory=dict)
     _: KW_ONLY
     kind: Kind = Kind.OTHER
@@ -103,3 +104,8 @@ class NodeSls:
     def is_once(self) -> bool:
         """Whether only the leader applies it."""
         return all(step.is_once for step in self.steps)
+
+
+def before_start(listed: Sequence[Step]) -> Sequence[Step]:
+    """Return the first steps: those that configure a node before its cluster services start."""
+    return listed[: [step.kind for step in listed].index(Kind.START)]

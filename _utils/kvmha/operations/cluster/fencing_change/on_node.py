@@ -13,7 +13,6 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST
 from kvmha.stack.fencing import device_test, sbd, setup
 from kvmha.stack.fencing.desired_disk_change import SbdSetup
-from kvmha.stack.handlers.cluster_cib import of_cluster
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
@@ -119,6 +118,8 @@ def release(here: NodeContext) -> None:
 
 
 def _desired(here: NodeContext) -> DesiredCib:
+    from kvmha.stack.handlers.cluster_cib import of_cluster  # noqa: PLC0415 - ADR 80
+
     return of_cluster(here.minion.pillar, here.minion.grains, here.cluster, "fencing")
 
 

@@ -29,13 +29,14 @@ from kvmha.observing.problems.stopping import resets
 from kvmha.operations.cluster.config_backup.on_master import around_change
 from kvmha.operations.cluster.filesystem_removal.on_node import on_cluster_mounts
 from kvmha.operations.deployment import cluster_plan, system_survey
-from kvmha.operations.deployment.stages import before_start, steps
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.system_states import require_states
 from kvmha.operations.host.maintenance import on_node
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.tasks.on_node import make_way, vacate
 from kvmha.stack.host.desired_runtime import UPKEEP
 from kvmha.stack.services import desired_restarts
+from kvmha.stack.stages.steps import before_start
 from kvmha.stack.vms.tasks.record import cancellation, gives_way, is_task
 
 NEEDS = gates.gate("vms").needs | {Aspect.AUTHKEY, Aspect.REDUNDANCY}  # for a host to leave

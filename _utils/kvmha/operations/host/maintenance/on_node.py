@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from kvmha.core.plan import Plan
-from kvmha.stack import handlers
 from kvmha.stack.fencing.start_delay import start_delay
-from kvmha.stack.handlers import StepContext
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.resources import system_room
 from kvmha.stack.resources import system_standby as standby
 from kvmha.stack.services import cluster_services
+
+if TYPE_CHECKING:
+    from kvmha.stack.handlers import Handler
 
 
 @looks
@@ -74,5 +76,7 @@ def plan_memory(here: NodeContext) -> Plan:
     return system_room.plan(here.runner, here.cluster, here.node, system_room.ordinary_memory())
 
 
-def _services(here: NodeContext) -> handlers.Handler:
-    return handlers.services.Services(StepContext.of(here.minion))
+def _services(here: NodeContext) -> Handler:
+    from kvmha.stack.handlers import StepContext, services  # noqa: PLC0415 - ADR 80
+
+    return services.Services(StepContext.of(here.minion))
