@@ -12,7 +12,7 @@ from salt.utils.args import parse_input
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.stack.handlers import desired_cib
+from kvmha.stack.handlers import document_cib
 from tests.salt.conftest import MASTER
 from tests.salt.test_sls import compiled
 
@@ -70,9 +70,9 @@ def test_new_vm_without_its_xml_gets_no_resource_and_the_others_do(
     (tmp_path / "web1/web1.xml").write_text("<domain/>")
     loaded = modules("ha-host1", {"kvmha": document})
     node = loaded.pack["__pillar__"], loaded.pack["__grains__"]
-    desired = desired_cib.of_document(*node, None, "vms")
+    desired = document_cib.of_document(*node, None, "vms")
     assert desired.tree.xpath("//*[@id = 'vm-db1']")
-    startable, waiting = desired_cib.startable(*node, None)
+    startable, waiting = document_cib.startable(*node, None)
     assert waiting == ("db1",)
     assert startable.tree.xpath("//*[@id = 'vm-web1']")
     assert not startable.tree.xpath("//@*[contains(., 'vm-db1')]")

@@ -18,7 +18,7 @@ from kvmha.operations.deployment.decisions import decisions
 from kvmha.stack import handlers
 from kvmha.stack.fencing.failover_result import vm_to_prove
 from kvmha.stack.handlers import StepContext
-from kvmha.stack.handlers.desired_cib import of_one_vm
+from kvmha.stack.handlers.document_cib import of_one_vm
 from kvmha.stack.node_calls import NodeContext, lasts
 from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.vms import vm_power

@@ -13,7 +13,7 @@ from kvmha.operations.cluster.acceptance import denials, folder
 from kvmha.operations.cluster.acceptance.record import Audit
 from kvmha.stack import handlers
 from kvmha.stack.handlers import StepContext
-from kvmha.stack.handlers.desired_cib import of_one_vm
+from kvmha.stack.handlers.document_cib import of_one_vm
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker

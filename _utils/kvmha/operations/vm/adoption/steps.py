@@ -20,7 +20,7 @@ from kvmha.operations.vm.adoption import desired as adoption_desired
 from kvmha.operations.vm.adoption import local_domain
 from kvmha.operations.vm.adoption.originals import Originals
 from kvmha.operations.vm.adoption.transfer import Transfer
-from kvmha.stack.handlers.desired_cib import of_one_vm
+from kvmha.stack.handlers.document_cib import of_one_vm
 from kvmha.stack.host import host
 from kvmha.stack.host.homes import housed
 from kvmha.stack.node_calls import NodeContext, lasts, looks
