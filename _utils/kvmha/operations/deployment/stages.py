@@ -19,7 +19,6 @@ from kvmha.stack.stages.node_steps import VMS_RUN
 from kvmha.stack.stages.steps import Cause, Kind, NodeSls, Step, Trigger
 
 VALIDATED = "The cluster is validated"
-KEYS_KNOWN = "The nodes' public keys are known"
 
 
 class MasterPlanner(Protocol):
@@ -130,6 +129,11 @@ def steps(spec: ClusterSpec) -> tuple[Step, ...]:
         elif row.on_nodes:
             listed.append(row.on_nodes)
     return tuple(step for step in listed if step.handler)
+
+
+def migrates_over_ssh(spec: ClusterSpec) -> bool:
+    """Return True if the master has to collect and distribute the nodes' public keys."""
+    return bool(spec.moves) and spec.libvirt.migration.transport == "ssh"
 
 
 def _former_nodes(here: StepContext) -> Handler:
@@ -309,7 +313,7 @@ def _growth(name: str, kind: str, is_used: bool) -> MasterStep:
 
 
 def _vms(spec: ClusterSpec) -> _Rows:
-    over_ssh = bool(spec.moves) and spec.libvirt.migration.transport == "ssh"
+    over_ssh = migrates_over_ssh(spec)
     return (
         NodeSls(
             "The hardware of all hosts is known",
@@ -319,7 +323,7 @@ def _vms(spec: ClusterSpec) -> _Rows:
             is_foreseen=not spec.storage.filesystems,
         ),
         MasterStep(
-            KEYS_KNOWN,
+            "The nodes' public keys are known",
             "kvmha.migration_keys_known",
             plan=lambda master: master.migration_keys(),
             affects_all=True,

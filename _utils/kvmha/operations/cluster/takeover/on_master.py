@@ -16,7 +16,7 @@ from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.key import on_master as cluster_key
 from kvmha.operations.deployment import system_survey
-from kvmha.operations.deployment.stages import KEYS_KNOWN, rows
+from kvmha.operations.deployment.stages import migrates_over_ssh
 from kvmha.operations.deployment.survey import Answers
 from kvmha.operations.vm.migration import on_master as migration
 from kvmha.stack.corosync import authkey, node_key
@@ -90,6 +90,6 @@ def _key(job: Job, nodes: Answers) -> Iterator[Step]:
 
 
 def _migration_keys(job: Job, answers: Answers) -> Iterator[Step]:
-    if any(row.id == KEYS_KNOWN for row in rows(job.cluster)):
+    if migrates_over_ssh(job.cluster):
         todo = migration.of_answers(job.master, job.cluster, answers)
         yield Step(todo, lambda: Plan.from_dict(migration.apply(job.master)))
