@@ -15,7 +15,7 @@ from kvmha.stack.fencing.guard import refuse_unsafe
 from kvmha.stack.handlers import (
     Handler,
     StepContext,
-    desired_cib,
+    document_cib,
     waiting_vms,
 )
 from kvmha.stack.handlers.cluster_cib import of_cluster
@@ -49,7 +49,7 @@ class Cib(Handler):
         todo = system_apply.plan(here.runner, desired, self.cib_file, losses=losses)
         is_live = has_vms and not self.cib_file
         if todo and is_live and (busy := waiting_vms.new_and_busy(here.cluster, todo)):
-            rest = desired_cib.without(minion.pillar, minion.grains, here.cluster, busy)
+            rest = document_cib.without(minion.pillar, minion.grains, here.cluster, busy)
             rest = replace(rest, shorten_wait=self.shorten_wait)
             todo = system_apply.plan(here.runner, rest, losses=losses)
         if self.part == "fencing" and not is_export:
@@ -91,7 +91,7 @@ class Cib(Handler):
         here, minion = self.here, self.here.minion
         if self.part != "vms" or self.cib_file:
             return _desired(here, self.part), ()
-        desired, waiting = desired_cib.startable(minion.pillar, minion.grains, here.document)
+        desired, waiting = document_cib.startable(minion.pillar, minion.grains, here.document)
         return waiting_vms.staying(here.runner, desired, here.deployment.get("moves")), waiting
 
     def _check(self, desired: DesiredCib, todo: Plan) -> None:
@@ -142,4 +142,4 @@ def marks(here: StepContext, cib_file: str | None = None) -> list[dict[str, Any]
 
 
 def _desired(here: StepContext, part: str) -> DesiredCib:
-    return desired_cib.of_document(here.minion.pillar, here.minion.grains, here.document, part)
+    return document_cib.of_document(here.minion.pillar, here.minion.grains, here.document, part)
