@@ -49,7 +49,7 @@ def apply(document: dict[str, Any]) -> dict[str, Any]:
     """Bring the node's CIB to ``document``."""
     runner = Timed()
     began = time.monotonic()
-    changed, _ = resources.apply(runner, document_cib(document, runner))
+    changed, _ = resources.apply(runner, desired_cib(document, runner))
     seconds = time.monotonic() - began
     return {
         "seconds": seconds,
@@ -67,14 +67,14 @@ def plan(document: dict[str, Any], runs: int) -> dict[str, Any]:
     should not look like growth.
     """
     runner = Runner()
-    full, _, _ = cib_merge.edit(cib.EMPTY, document_cib(document, runner))
+    full, _, _ = cib_merge.edit(cib.EMPTY, desired_cib(document, runner))
     drifted = full.replace('value="wanted"', 'value="drifted"', 1)
     seconds = {}
     for phase, text in (("first", cib.EMPTY), ("no-op", full), ("drift", drifted)):
         times = []
         for _ in range(runs):
             began = time.process_time()
-            desired = document_cib(document, runner)
+            desired = desired_cib(document, runner)
             new, changes, _ = cib_merge.edit(text, desired)
             if changes:
                 desired.types.check(cib.parse(new), changes)
@@ -95,14 +95,14 @@ def existing(path: Path, runs: int) -> dict[str, Any]:
         for _ in range(runs):
             began = time.monotonic()
             runner = Runner()
-            plan = resources.plan(runner, document_cib(document, runner), str(file))
+            plan = resources.plan(runner, desired_cib(document, runner), str(file))
             times.append(time.monotonic() - began)
             assert len(plan.changes) == changes, plan.text()
         seconds[phase] = statistics.median(times)
     return {"seconds": seconds, "importing": IMPORTING}
 
 
-def document_cib(document: dict[str, Any], runner: Runner) -> cib.DesiredCib:
+def desired_cib(document: dict[str, Any], runner: Runner) -> cib.DesiredCib:
     """Return the desired CIB of the document, as the handler of the CIB builds it."""
     part = load_part(document)
     types = Typed(Catalogue(runner), refuse=part.agents == "refuse")
