@@ -103,7 +103,7 @@ def existing(path: Path, runs: int) -> dict[str, Any]:
 
 
 def desired_cib(document: dict[str, Any], runner: Runner) -> cib.DesiredCib:
-    """Return what the document wants, as ``_modules/pacemaker.py`` makes it."""
+    """Return the desired CIB of the document, as the handler of the CIB builds it."""
     part = load_part(document)
     types = Typed(Catalogue(runner), refuse=part.agents == "refuse")
     return resources_desired.of_words(part.cib, unmanaged=part.unmanaged, types=types)

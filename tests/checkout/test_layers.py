@@ -35,7 +35,7 @@ DECIDING = """
 ROLES = {"desired", "format", "validate"}
 # Further decisions. All that a decision imports is one too.
 DECISIONS = """
-    compat/arguments compat/layout compat/offers unattended/watcher/movements
+    unattended/watcher/movements
     stack/corosync/export stack/corosync/misplaced stack/host_health/verdict
     stack/notifications/state stack/storage/multipath/renames
     stack/resources/transition/outcome stack/resources/transition/steering
@@ -45,6 +45,8 @@ DECISIONS = """
     operations/cluster/watch/frame operations/cluster/watch/watch operations/vm/adoption/verdict
     operations/vm/migration/joining operations/vm/rename/substitution
 """.split()  # noqa: SIM905
+# The table of steps names the handlers that do I/O, and calls none of them.
+TABLE = "operations/deployment/stages"
 # The files of core with which others reach outside, and what decisions may import, and why.
 CORE_SYSTEM = {"files", "runner", "in_parallel", "signals", "fingerprint"}
 EXCEPTIONS = {
@@ -112,7 +114,7 @@ def decisions() -> frozenset[Path]:
     while waiting:
         if (path := waiting.pop()) not in found:
             found.add(path)
-            waiting += [target for target in used(path) if not is_system(target)]
+            waiting += [target for target in called(path) if not is_system(target)]
     return frozenset(found)
 
 
@@ -128,6 +130,11 @@ def library_files() -> dict[str, Path]:
 def used(path: Path) -> Iterable[Path]:
     """Return the library's files that a file imports."""
     return (target for name in imported(path) for target in targets(name))
+
+
+def called(path: Path) -> Iterable[Path]:
+    """Return ``used``, without the handlers that the table only names."""
+    return (it for it in used(path) if not (name_of(path) == TABLE and it.stem == "handler"))
 
 
 def targets(name: str) -> list[Path]:
@@ -161,7 +168,7 @@ def test_decisions_do_no_io():
 
 def test_only_folders_of_decisions_use_the_prefix_system():
     deciding = {folder for pattern in DECIDING for folder in LIBRARY.glob(pattern)}
-    released = {LIBRARY / "notifications", *LIBRARY.glob("upgrades/former_modules/*")}
+    released = set(LIBRARY.glob("upgrades/former_modules/*"))
     marked = {path.parent for path in LIBRARY.rglob("system*.py")}
     assert marked - released <= deciding
 

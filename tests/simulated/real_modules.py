@@ -13,9 +13,10 @@ from unittest.mock import patch
 
 from kvmha.core import files
 from kvmha.core.limits import Limit
-from kvmha.core.plan import Plan
-from kvmha.jobs import cluster_cib
+from kvmha.core.runner import Runner
+from kvmha.stack.handlers import cluster_cib
 from kvmha.stack.host import host
+from kvmha.stack.node_calls import Minion, NodeContext
 
 if TYPE_CHECKING:
     from tests.simulated.simulated_node import Node
@@ -43,12 +44,18 @@ def call(node: Node, function: str, *args: Any, folder: str = "_modules", **kwar
     names = (f"pacemaker.{name}" for name in _OF_PACEMAKER)
     salt = {name: functools.partial(_of_pacemaker, node, name) for name in names}
     vars(module).update(
-        __salt__=salt | {"libvirt_domain.plan": lambda *_: Plan().to_dict()},
+        __salt__=salt,
         __opts__={"id": node.host.name, "test": False},
         __pillar__=node.pillar,
         __grains__=_GRAINS,
     )
     return getattr(module, name)(*args, **kwargs)
+
+
+def context(node: Node) -> NodeContext:
+    """Return the first argument of a node function on ``node``."""
+    minion = Minion(Runner(), {"id": node.host.name}, node.pillar, _GRAINS)
+    return NodeContext(minion.runner, node.spec, node.host.name, minion=minion)
 
 
 def _of_pacemaker(node: Node, function: str, *args: Any, **kwargs: Any) -> Any:

@@ -33,6 +33,7 @@ from kvmha.observing.facts.crm import reasons_in
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.deployment import cluster_wide, survey
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.host.patch.on_node import Updated
 from kvmha.operations.host.removal.on_node import Departure
 from kvmha.stack.corosync import node_key
@@ -44,7 +45,6 @@ from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.acceptance_vm import NAME as ACCEPTANCE_VM
 from kvmha.stack.resources.system_standby import without_node
 from kvmha.stack.services import desired_restarts
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.stages.steps import Step
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
@@ -63,6 +63,21 @@ from tests.support.offers import offer_of
 _STOP = Disruption.CLUSTER_STOP
 NOTHING = Plan().to_dict()
 Answer = dict[str, Any]
+# The methods that stand in for the plan of a step's handler, by the step's state.
+_PLANS = {
+    "kvmha.packages_installed": "kvmha__packages_plan",
+    "corosync.managed": "corosync__plan",
+    "corosync.authkey_managed": "corosync__authkey_plan",
+    "sbd.managed": "sbd__plan",
+    "kvmha_notifications.managed": "kvmha_notifications__plan",
+    "kvmha_agents.installed": "kvmha_agents__plan",
+    "kvmha.restarted": "kvmha__restart_plan",
+    "pacemaker.configured": "pacemaker__plan",
+    "kvmha_maintenance.nodes_forgotten": "kvmha_maintenance__forget_plan",
+    "libvirt_domain.defined": "libvirt_domain__plan",
+    "pacemaker.vm_absent": "pacemaker__vm_absent_plan",
+    "libvirt_disk.current": "libvirt_disk__plan",
+}
 
 
 @functools.cache
@@ -189,24 +204,18 @@ class Node:
 
     def _plan(self, step: Step) -> Answer:
         """A step without a stand-in has nothing to do."""
-        stand_in = getattr(self, step.function.replace(".", "__"), lambda **_: NOTHING)
+        stand_in = getattr(self, _PLANS.get(step.state, ""), lambda **_: NOTHING)
         try:
             return dict(stand_in(**step.arguments))
         except CommandExecutionError as error:
             return {"error": str(error), "is_refused": is_refusal(error)}
 
-    def libvirt_migration__identity(self, **_: Any) -> Answer:
-        return ssh_identity(self.host.name)
-
-    def kvmha_maintenance__activity(self) -> Answer:
-        return {"boot": f"boot {self.host.boots}", "busy": []}
-
     def migration__identity(self) -> Answer:
         return ssh_identity(self.host.name)
 
     def migration__offer(self, question: Answer) -> Offer:
-        facts, here = recorded("libvirt_migration.facts"), self.host.domains
-        domains = recorded("libvirt_migration.running")["domains"]
+        facts, here = recorded("offer"), self.host.domains
+        domains = recorded("running_domains")["domains"]
         views, domains = dict(facts["vms"]), domains | {ACCEPTANCE_VM: domains["db1"]}
         if ACCEPTANCE_VM in (*question["live"], *(vm.name for vm in self.spec.vms)):  # like db1
             views[ACCEPTANCE_VM] = views["db1"]

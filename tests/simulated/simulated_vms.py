@@ -14,12 +14,15 @@ import yaml
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.jobs import lock
+from kvmha.operations.vm.adoption import local_domain
+from kvmha.operations.vm.adoption import steps as adoption_steps
 from kvmha.operations.vm.rename import on_node as renames
 from kvmha.stack.migration.offers import Fit, Offer
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar.document import PLANNED
 from kvmha.stack.resources import retries
 from kvmha.stack.stages import node_steps
+from kvmha.stack.stages.steps import Kind
 from kvmha.stack.vms.domain.desired import find
 from kvmha.stack.vms.domain.needs import Needs
 from kvmha.stack.vms.names import Rename
@@ -83,7 +86,7 @@ class NodeWithVms(Node):
         for step in node_steps.vms(self.spec):
             if due is not None and step.id not in due:
                 continue
-            if step.function == node_steps.DOMAIN:
+            if step.kind is Kind.DOMAIN:
                 done = self.libvirt_domain__plan(**step.arguments)
                 self.cluster.files += [item["address"][len("file:") :] for item in done["changes"]]
                 results |= state_result(step.id, done)
@@ -183,13 +186,13 @@ class NodeWithVms(Node):
                 self.cluster.files.append(_xml_path(vm))
             elif step == "resource":
                 with real_modules.shared_storage(self):
-                    real_modules.call(self, "kvmha_adopt.add_resource", vm, confirm=vm, **kwargs)
+                    adoption_steps.add_resource(real_modules.context(self), vm, **kwargs)
                 self.cluster.probe(vm)
                 self.cluster.react()
             elif step == "definition":
                 self.host.defined.remove(vm)
             elif step == "managed":
-                real_modules.call(self, "kvmha_adopt.manage_resource", vm, confirm=vm)
+                local_domain.manage(Runner(), f"vm-{vm}")
         return []
 
 

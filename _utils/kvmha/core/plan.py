@@ -27,7 +27,7 @@ def differences(
     disruption: Disruption = Disruption.NONE,
     same: Callable[[str, Any, Any], bool] = lambda _key, old, new: bool(old == new),
 ) -> tuple[Change, ...]:
-    """Return the changes that give ``current`` the values of ``desired``; other keys stay.
+    """Return the changes from ``current`` to the values in ``desired``; other keys are kept.
 
     None is a value that is not to be there. Addresses are ``prefix`` and the key. ``same`` gets
     key, old and new value where there are both, and tells whether they mean the same.
@@ -110,6 +110,15 @@ class Plan:
                 hint=permission(above, command),
             )
 
+    def refuse_disruptive(self) -> None:
+        """Raise Refused if the plan interrupts something; the hint names its digest."""
+        if self.disruption >= Disruption.RESOURCE_RESTART:
+            lines = "\n".join(f"  {change.address}" for change in self.changes)
+            raise Refused(
+                f"not confirmed: the plan is {self.disruption.pillar_name}:\n{lines}",
+                hint=f"review it with test=True, then repeat the command with expect={self.digest}",
+            )
+
     def refuse_stale(self, expect: str | None) -> None:
         """Raise StalePlan unless this is the plan whose digest is ``expect``; None expects any.
 
@@ -122,7 +131,7 @@ class Plan:
             )
 
     def carry_out(self, expect: str | None, act: Callable[[], object]) -> Plan:
-        """Call ``act``, which applies this plan, unless that is empty; return the plan.
+        """Call ``act``, which applies this plan, unless the plan is empty; return the plan.
 
         Raises StalePlan, and does nothing, where ``refuse_stale`` refuses it.
         """
@@ -143,7 +152,7 @@ class Plan:
         return {change.address: {"old": change.old, "new": change.new} for change in self.changes}
 
     def to_dict(self) -> dict[str, Any]:
-        """Return plain data for Salt's modules to return; ``from_dict`` reads it back."""
+        """Return the plain data that the modules return, and that ``from_dict`` reads."""
         return {
             "changes": [change_to_dict(change) for change in self.changes],
             "base": self.base,
@@ -199,7 +208,7 @@ class Plan:
 
 
 def at_next_start(vm: str, *, is_written: bool = False) -> str:
-    """Return the note for ``pending`` VM changes; a restart helps once all ``is_written``."""
+    """Return the note for a VM that is ``pending``; a restart helps once all ``is_written``."""
     when = "to restart it" if is_written else "after the deployment"
     text = f"restart pending: the changes to {vm} take effect at its next start"
     return f"{text}; {when}: {restart_command(vm)}"

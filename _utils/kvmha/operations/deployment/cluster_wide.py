@@ -14,8 +14,7 @@ from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.operations.deployment.survey import Answers, StepPlan
 from kvmha.stack.corosync.diff import diff
 from kvmha.stack.corosync.format_conf import Section, flatten
-from kvmha.stack.stages.stages import RESTART, before_start
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import Kind, Step, before_start
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
@@ -39,7 +38,7 @@ def to_come(written: Section, running: Section, desired: Section) -> list[Change
 
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:
-    """Return the changes that any node has found, each address once and at its highest price."""
+    """Return the changes of all nodes, each address once and with its highest disruption."""
     changes = Plan.joined(answer.cluster_wide.plan for answer in answers.values()).changes
     by_price = sorted(changes, key=lambda change: change.disruption)
     return tuple({change.address: change for change in by_price}.values())
@@ -68,13 +67,13 @@ def disks(plan: Mapping[str, Any]) -> set[str]:
 def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
     """Return the nodes' plans as they are once ``todo`` is done.
 
-    What they write while the cluster is stopped costs nothing more, and needs no other restart.
+    Settings that are written while the cluster is stopped disrupt nothing, and need no restart.
     """
     done = {change.address for change in todo.changes}
     done |= {f"running:{address}" for address in done}
     stops_all = is_cold(todo.changes)
     early = {step.id for step in before_start(steps)}
-    restarts = {step.id for step in steps if step.function == RESTART}
+    restarts = {step.id for step in steps if step.kind is Kind.RESTART}
 
     def rest(step: str, own: StepPlan) -> StepPlan:
         if stops_all and step in restarts:

@@ -13,7 +13,6 @@ from kvmha.jobs import lock
 from kvmha.jobs.health import latest
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.salt_adapter.modules import allowance
 from kvmha.operations.cluster.config_backup.on_master import around_change
 from kvmha.operations.deployment.cluster_plan import Line
 from kvmha.operations.deployment.decisions import decisions
@@ -22,6 +21,7 @@ from kvmha.operations.vm.relocation import on_node as relocation
 from kvmha.operations.vm.relocation import plan as relocation_plan
 from kvmha.stack.host.homes import housed
 from kvmha.stack.node_calls import NodeContext, lasts
+from kvmha.stack.pillar import allowance
 from kvmha.stack.vms import running_disks
 from kvmha.stack.vms.libvirt.blocks import Blocks
 
@@ -81,7 +81,7 @@ def as_state(master: Master) -> dict[str, Any]:
 
 @lasts
 def copy(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
-    """Move ``vm``, or move and convert its disks; return what was done."""
+    """Move ``vm``, or move and convert its disks; return the changes."""
     blocks, moved = Blocks(here.runner, here.uri), Plan()
     if relocation_plan.is_due(here.cluster, here.vm(vm)):
         moved = relocation.move(

@@ -1,4 +1,4 @@
-"""One node's part of a deployment's plan."""
+"""One node's part of a deployment's plan. The master imports this file too: see ADR 80."""
 
 from __future__ import annotations
 
@@ -23,10 +23,13 @@ from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.readers import host
 from kvmha.observing.readers.on_node import observe
 from kvmha.operations.deployment import cluster_plan, cluster_wide
+from kvmha.operations.deployment.stages import steps
 from kvmha.operations.deployment.survey import Answer, answer_of
+from kvmha.stack import handlers
 from kvmha.stack.corosync import corosync
 from kvmha.stack.disks.owners import given_up
 from kvmha.stack.fencing import sbd, setup
+from kvmha.stack.handlers import StepContext
 from kvmha.stack.host.desired_packages import unavailable
 from kvmha.stack.host.homes import housed
 from kvmha.stack.host.host import unwritable
@@ -36,10 +39,8 @@ from kvmha.stack.host.room import after_growth
 from kvmha.stack.node_calls import Minion, NodeContext, at_work, looks
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import own_document, with_locking
-from kvmha.stack.pillar.system_salt import renew
-from kvmha.stack.stages.node_steps import DOMAIN, HAS_KEY, LIVE
-from kvmha.stack.stages.stages import steps
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.node_steps import HAS_KEY
+from kvmha.stack.stages.steps import Kind, Step
 from kvmha.stack.storage import platform as storage_platform
 from kvmha.stack.storage.growth import layers as growth_layers
 from kvmha.stack.storage.multipath import paths
@@ -69,6 +70,8 @@ def report(
     only: Collection[str] | None = None,
 ) -> tuple[ClusterSpec, dict[str, Any]]:
     """Read the pillar again; return its cluster, and the result of ``kvmha_observe.plan``."""
+    from kvmha.stack.pillar.system_salt import renew  # noqa: PLC0415 - ADR 80
+
     pillar = cast(MutableMapping[str, Any], minion.pillar)
     if only is None or HAS_KEY in only:  # a run that changes only VMs adds no keys to the pillar
         renew(minion.opts, pillar, lambda: minion.salt["saltutil.refresh_pillar"](wait=True))
@@ -84,17 +87,19 @@ def report(
 def _report(
     here: NodeContext, document: Mapping[str, Any], only: Collection[str] | None
 ) -> dict[str, Any]:
-    cluster, salt, platform = here.cluster, here.minion.salt, here.minion.platform
-    facts, busy = host_facts(here.runner, cluster, platform, here.minion.opts["id"]), at_work(salt)
+    cluster, minion, platform = here.cluster, here.minion, here.minion.platform
+    facts, busy = (
+        host_facts(here.runner, cluster, platform, minion.opts["id"]),
+        at_work(minion.salt),
+    )
+    context = StepContext(minion, document)
     observed = observe(here, USUAL, planned=True)
     is_able, is_first = seen_by(cluster, observed) == here.node, only is None
-    together = _or_error(lambda: salt["kvmha_cluster_wide.plan"](document)) if is_first else {}
+    together = _or_error(context, lambda _: _cluster_wide(here)) if is_first else {}
     gone = missing_disks(cluster, facts) | cluster_wide.disks(together)
     frozen = cluster_plan.frozen(cluster, observed)
     layers = [] if frozen else growth_layers.observe(here.runner, cluster, foreseen=True)
-    planner = StepPlanner(
-        salt, document, cluster, gone, frozen, growth_layers.gains(cluster, layers)
-    )
+    planner = StepPlanner(context, cluster, gone, frozen, growth_layers.gains(cluster, layers))
     # The running VMs were compared with the pillar just now.
     are_current = (restarts := known(observed.restarts)) and not restarts.pending
     plans = [
@@ -102,13 +107,13 @@ def _report(
         if step.is_partial
         or (only is not None and step.id not in only)
         or (step.is_once and not is_able)
-        or (step.function == LIVE and are_current)
+        or (step.kind is Kind.LIVE and are_current)
         else planner.plan(step)
         for step in steps(cluster)
     ]
     kept, notes = on_storage(cluster, observed) if is_first and is_able and not frozen else ([], [])
     if is_first and is_able:
-        kept = [*_unmanaged(here, document), *kept]
+        kept = [*_unmanaged(context, cluster), *kept]
         notes += [*storage_platform.notes(platform, cluster), *corosync.misplaced_keys()]
         notes += [note for todo in plans for note in todo.get("advice", ())]
     if plans[0].get("changes"):  # the packages: they may bring a kernel
@@ -126,7 +131,7 @@ def _report(
         "is_able": is_able,
         "is_recorded": is_first and not frozen and _is_recorded(here, observed),
         "errors": {},
-        "ssh": _or_error(lambda: salt["libvirt_migration.identity"](document)) if is_first else {},
+        "ssh": _or_error(context, _identity) if is_first else {},
         "plans": plans,
     }
 
@@ -140,17 +145,33 @@ def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
     return bool(has_new) and system_offers.is_recorded(here.runner, here.cluster, here.node)
 
 
-def _unmanaged(here: NodeContext, document: Mapping[str, Any]) -> list[str]:
+def _cluster_wide(here: NodeContext) -> dict[str, Any]:
+    from kvmha.operations.cluster.cluster_wide import on_node  # noqa: PLC0415 - ADR 80
+
+    return on_node.plan_changes(here).to_dict()
+
+
+def _identity(context: StepContext) -> dict[str, Any]:
+    return handlers.migration.Trust(context).identity()
+
+
+def _unmanaged(context: StepContext, cluster: ClusterSpec) -> list[str]:
     """Return the addresses of the cluster's objects that are not in the pillar, and stay."""
-    in_cib = _or_error(lambda: here.minion.salt["pacemaker.unmanaged"](document))
-    return [*in_cib, *corosync.unmanaged(here.cluster)] if isinstance(in_cib, list) else []
+    in_cib = _or_error(context, handlers.cib.unmanaged)
+    return [*in_cib, *corosync.unmanaged(cluster)] if isinstance(in_cib, list) else []
 
 
-def _or_error(call: Callable[[], Any]) -> Any:
+def _or_error(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
     try:
-        return call()
+        return _guarded(context, read)
     except Exception as error:  # a daemon that is away must not end the rest of the plan
         return {"error": str(error)}
+
+
+def _guarded(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
+    from kvmha.jobs.salt_adapter.step_context import guarded_read  # noqa: PLC0415 - ADR 80
+
+    return guarded_read(context, read)
 
 
 def host_facts(
@@ -200,14 +221,13 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
 
 @immutable
 class StepPlanner:
-    """Plans steps by the minion's functions, ``salt``, for ``document``, which is ``cluster``.
+    """Plans the steps of ``cluster`` with their handlers.
 
     ``gone`` are the disks that are not there. ``frozen`` are the filesystems that do not answer,
     as without quorum: a read would never end.
     """
 
-    salt: Mapping[str, Callable[..., Any]]
-    document: Mapping[str, Any]
+    context: StepContext
     cluster: ClusterSpec
     gone: Collection[str]
     frozen: Collection[str]
@@ -219,17 +239,21 @@ class StepPlanner:
         missing.update(self.frozen if step.reads_storage else ())
         if missing:
             return {"later": f"the contents of {', '.join(sorted(missing))}"}
+        handler = step.handler
+        assert handler, f"{step.id} has no plan"
         try:
             with after_growth(self.gains):
-                planned = dict(self.salt[step.function](spec=self.document, **step.arguments))
+                planned: dict[str, Any] = _guarded(
+                    self.context, lambda here: handler(here).plan().to_dict()
+                )
             return (
-                self._of_vm(step.arguments["vm"], planned) if step.function == DOMAIN else planned
+                self._of_vm(step.arguments["vm"], planned) if step.kind is Kind.DOMAIN else planned
             )
         except Exception as error:  # the master tells all of them at once
             return {"error": str(error), "is_refused": is_refusal(error)}
 
     def _of_vm(self, name: str, planned: dict[str, Any]) -> dict[str, Any]:
-        """Leave out what other VMs allow; add an error for images that the master lacks."""
+        """Drop the permissions of other VMs; add an error for images that the master lacks."""
         allow = planned["allow"]
         planned["allow"] = {key: allow[key] for key in ("all", name) if key in allow}
         new = " ".join(str(change["new"]) for change in planned["changes"])
@@ -241,4 +265,4 @@ class StepPlanner:
 
     @once_per_look
     def _is_on_master(self, url: str) -> bool:
-        return bool(self.salt["cp.stat_file"](url))
+        return bool(self.context.minion.salt["cp.stat_file"](url))

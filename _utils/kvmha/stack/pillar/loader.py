@@ -7,7 +7,8 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import Any
 
-from kvmha.core.errors import InvalidInput, Problem
+from kvmha.core.allowance import Allowance
+from kvmha.core.errors import InvalidInput, KvmhaError, Problem
 from kvmha.core.memo import once_per_look
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import ClusterPart
@@ -16,7 +17,7 @@ from kvmha.model.schema import extent, kinds
 from kvmha.model.schema.form_yaml import merge
 from kvmha.model.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.stack.corosync.keys import unwritable
-from kvmha.stack.pillar.document import LOCKING, own_document, with_locking
+from kvmha.stack.pillar.document import LOCKING, PLANNED, own_document, with_locking
 from kvmha.stack.pillar.numbers import typographic_quotes
 from kvmha.stack.vms.libvirt import migration_default
 
@@ -56,7 +57,7 @@ _KEPT = 8  # a plan reads it by turns with and without its passwords, and its lo
 def load(data: Mapping[str, Any]) -> ClusterSpec:
     """Return the cluster that ``data``, the pillar below the key ``kvmha``, describes.
 
-    Takes what YAML and Uyuni's forms produce: ``''`` leaves a field with a default at it,
+    Takes the data of YAML and Uyuni's forms: ``''`` leaves a field with a default at it,
     ``30.0`` is a whole number, ``"true"`` a boolean, a list of nothing but blank items is empty.
     In a form's document, known by its field ``yaml`` (see ``form_yaml``), every blank item is left
     out; elsewhere one beside others is a mistake.
@@ -102,11 +103,26 @@ def load_own(
     return reading.cluster(rules=rules)
 
 
-def load_part(data: Mapping[str, Any]) -> ClusterPart:
-    """Return what ``data``, a document without a cluster, says of corosync and Pacemaker.
+def allowance(pillar: Mapping[str, Any]) -> Allowance:
+    """Return the disruption that the minion's pillar allows.
 
-    Raises InvalidInput with all problems of its values. No rule between values is asked, since
-    what stands may break any.
+    That is ``allow`` of its cluster and VMs, and the key ``kvmha_allow`` that a run brings along:
+    ``resource_restart``, or {VM: resource_restart}. A deployment limits both to its plan.
+    """
+    if limit := pillar.get(PLANNED, {}).get("allow"):
+        return Allowance.from_pillar(limit)
+    run = Allowance.from_pillar(pillar.get("kvmha_allow") or {})
+    try:
+        return run | Allowance.from_pillar(load_own(pillar).allowed)
+    except KvmhaError:
+        return run  # a document with mistakes allows nothing, and its states name them
+
+
+def load_part(data: Mapping[str, Any]) -> ClusterPart:
+    """Return the settings of corosync and Pacemaker in ``data``, a document without a cluster.
+
+    Raises InvalidInput with all problems of its values. The rules between values are skipped,
+    since an existing cluster may break any.
     """
     if isinstance(data, Mapping) and set(data) == {"kvmha"}:
         raise InvalidInput("pillar kvmha", [_wrapped()])
@@ -119,7 +135,7 @@ def load_part(data: Mapping[str, Any]) -> ClusterPart:
 
 
 def load_storage(data: Mapping[str, Any]) -> HasStorage:
-    """Return the cluster that ``data`` describes, or what it says of one without Pacemaker.
+    """Return the cluster that ``data`` describes, or the storage of one without Pacemaker.
 
     The latter is a document that names no more than cluster, nodes, storage and consent.
     Raises InvalidInput with all problems.

@@ -9,7 +9,6 @@ from typing import Any
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.jobs.cluster_cib import of_cluster
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST
 from kvmha.stack.fencing import device_test, sbd, setup
@@ -119,6 +118,8 @@ def release(here: NodeContext) -> None:
 
 
 def _desired(here: NodeContext) -> DesiredCib:
+    from kvmha.stack.handlers.cluster_cib import of_cluster  # noqa: PLC0415 - ADR 80
+
     return of_cluster(here.minion.pillar, here.minion.grains, here.cluster, "fencing")
 
 

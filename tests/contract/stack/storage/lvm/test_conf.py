@@ -9,8 +9,8 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
+from kvmha.operations.deployment.stages import steps
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.stages import steps
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
 from kvmha.stack.storage.lvm import format_filter as lvm_filter
 from kvmha.stack.storage.lvm.conf import apply_config, plan_config
@@ -55,7 +55,7 @@ class Host:
 
     def deploy(self, spec) -> list[str]:
         """Return the patterns after a deployment, which must converge without disruption."""
-        assert "clvm.config_plan" in [step.function for step in steps(spec)]
+        assert "clvm.configured" in [step.state for step in steps(spec)]
         assert apply_config(spec, root=self.root).disruption is Disruption.NONE
         assert not plan_config(spec, self.root)
         return lvm_filter.parse(lvm_conf.parse(self.conf).get("devices/global_filter", ""))

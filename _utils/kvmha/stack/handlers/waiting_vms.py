@@ -1,0 +1,105 @@
+"""VMs whose change in Pacemaker has to wait, while that of all others is made."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+
+from kvmha.core import files
+from kvmha.core.address import PRIMITIVE
+from kvmha.core.errors import Refused
+from kvmha.core.in_parallel import at_once
+from kvmha.core.names import is_vm_resource, vm_resource
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.runner import Runner
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.host.homes import housed
+from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.pacemaker.cib.document import DesiredCib, parse
+from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.vms import lock, names
+from kvmha.stack.vms.domain.format import is_unfinished
+from kvmha.stack.vms.folders import begun
+from kvmha.stack.vms.tasks.record import busy, is_blocking, under_tasks
+from kvmha.stack.vms.vm_disks import awaits_installer
+
+_LOOK_SECONDS = 5.0
+
+
+def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
+    """Return the new VMs whose disks or XML were refused, have failed, or are being restored.
+
+    Raises Refused while a resource has the former name of a VM, and so would seem to be unwanted.
+    """
+
+    def is_ready(vm: Vm) -> bool:
+        text = files.read(xml_path(spec, vm))
+        return not (text is None or is_unfinished(text) or lock.is_blocked(spec.folder_of(vm)))
+
+    missing = [vm for vm in spec.vms if not is_ready(vm)]
+    former = {old: vm.name for vm in spec.vms for old in vm.former_names if old != vm.name}
+    known = (pacemaker.query(runner) or "") if missing or former else ""
+    for old, new in former.items():
+        if f'id="{vm_resource(old)}"' in known:
+            raise Refused(f"{new} still has the name {old}", hint=names.command(new))
+    return tuple(vm.name for vm in missing if f'id="{vm.resource}"' not in known)
+
+
+def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
+    """Return the VMs that ``plan`` gives a resource before or during a task.
+
+    Their storage may hang.
+    """
+
+    def is_busy(vm: Vm) -> bool:
+        return lock.is_blocked(spec.folder_of(vm)) or awaits_installer(spec, vm)
+
+    made = {it.address for it in plan.changes if it.action is Action.CREATE}
+    new = (vm for vm in spec.vms if f"{PRIMITIVE}/{vm.resource}" in made)
+    looks = {vm.name: partial(is_busy, vm) for vm in new}
+    return [vm for vm, waits in at_once(looks, _LOOK_SECONDS)[0].items() if waits]
+
+
+def spare_busy(spec: ClusterSpec, plan: Plan) -> None:
+    """Raise Refused if ``plan`` disturbs a VM during a task."""
+    folders = {vm.name: spec.folder_of(vm) for vm in housed(spec).vms}
+    if any(map(_could_undo_a_move, plan.changes)):
+        for vm, folder in folders.items():
+            if begun(folder) and is_blocking(job := lock.holder(folder)):
+                raise busy(vm, job)
+    for it in under_tasks(plan, lambda vm: lock.holder(folders[vm]) if vm in folders else ""):
+        raise Refused(it.message, hint=it.hint)
+
+
+def _could_undo_a_move(change: Change) -> bool:
+    """The switch of a VM that moves to another filesystem looks like an interrupted one."""
+    ends_switch = change.address == "cib:switch" and change.disruption
+    return bool(ends_switch) or change.at.key == "param/config"
+
+
+def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | None) -> DesiredCib:
+    """Return ``desired`` with the present location rules of the VMs that must not move.
+
+    ``targets`` has the node for each resource that the plan moves, empty for one that has to stay.
+    Raises Refused if a VM would then move anywhere else.
+    """
+    if not targets:
+        return desired
+    tree, current = copy.deepcopy(desired.tree), parse(pacemaker.require_cib(runner))
+    for resource in (resource for resource, node in targets.items() if not node):
+        for rule in tree.xpath("constraints/rsc_location[@rsc=$id]", id=resource):
+            rule.getparent().remove(rule)
+        rules = current.xpath("configuration/constraints/rsc_location[@rsc=$id]", id=resource)
+        tree.find("constraints").extend(map(copy.deepcopy, rules))
+    held = replace(desired, tree=tree)
+    for resource, (before, after) in resources.plan(runner, held).placement.items():
+        is_checked = resource in targets or is_vm_resource(resource)
+        if is_checked and before and after and after != (targets.get(resource),):
+            raise Refused(
+                f"the other changes would move {resource} to {', '.join(after)}",
+                hint="undo the change of the pillar that moves it, and deploy again",
+            )
+    return held
