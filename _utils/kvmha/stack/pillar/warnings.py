@@ -94,7 +94,7 @@ def _names(spec: ClusterSpec) -> Iterator[Problem]:
 def _aliases(spec: ClusterSpec) -> Iterator[Problem]:
     """Warn of a name that resembles an unused alias. Only the hosts know their other maps."""
     named = list(devices(spec))
-    aliases = {alias.name for alias in spec.storage.multipath.aliases}
+    aliases = {alias.name for alias in spec.storage.multipath.aliases if alias.name}
     unused = aliases - {path.removeprefix(_MAPPER) for _, path in named}
     for place, path in named:
         name = path.removeprefix(_MAPPER)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from pathlib import PurePosixPath
+from posixpath import basename, splitext
 
 from kvmha.core.errors import Problem
 from kvmha.model.rules import objects_rule
@@ -25,7 +25,7 @@ def domains_have_one_resource(objects: Objects) -> Iterator[Problem]:
         resource = placed.resource
         if resource.id in own or not objects.agent(resource).endswith(":VirtualDomain"):
             continue
-        name = PurePosixPath(objects.parameter(resource, "config") or "").stem
+        name = splitext(basename(objects.parameter(resource, "config") or ""))[0]
         if name in names:
             message = f"{resource.id} runs the VM {name}, which is also in vms: it could run twice"
             hint = f"remove {name} from vms, or give that VM another name"
