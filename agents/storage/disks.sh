@@ -58,6 +58,14 @@ has_withdrawn() { # name of a GFS2
     return 1
 }
 
+# After a failed write to its journal, OCFS2 repeats this message until the host is reset. It keeps
+# its locks meanwhile, so the filesystem hangs on all hosts, even when the disk accepts writes again.
+has_aborted_journal() {
+    local output
+    capture call dmesg --level=err --notime
+    [[ $output == *ocfs2_commit_thread*'journal is already aborted'* ]]
+}
+
 has_ext4_errors() { # device
     local - folder
     set +o noglob
@@ -74,6 +82,7 @@ has_ext4_errors() { # device
 has_shut_down() { # storage, device, mount point, type, options
     case $4,$5, in
         ocfs2,ro,* | ext4,ro,* | ext4,*,emergency_ro,* | ext4,*,shutdown,*) return 0 ;;
+        ocfs2,*) if has_aborted_journal; then return 0; fi ;;
         gfs2,*) if has_withdrawn "${1#fs-}"; then return 0; fi ;;
         xfs,*) probe "$3" stat ;;
         # Some kernels, such as 6.12, still list it as writable.
@@ -102,6 +111,8 @@ find_cause() { # storage, type; sets its `cause` and `damaged`
     if [[ ${errs[$1]} || ${state[$1]} == lost ]]; then
         cause[$1]=disk
     elif [[ $2 == gfs2 ]] && has_logged_io_error "${1#fs-}"; then
+        cause[$1]=disk
+    elif [[ $2 == ocfs2 ]] && has_aborted_journal; then
         cause[$1]=disk
     else
         cause[$1]=damage damaged[$1]=$now

@@ -12,6 +12,10 @@ HOSTS = "abc"
 TWO_ARRAYS = {"fs-x": ["x"], "fs-y": ["y"]}
 JOINED = "[  359.12] gfs2: fsid=alpha:lun-db: Joined cluster. Now mounting FS (format 1802)...\n"
 WRITE_ERROR = "[  360.76] gfs2: fsid=alpha:lun-db.0: Error -5 writing to journal, jid=0\n"
+ABORTED = (
+    "(ocfs2cmt-C42768,2774,0):ocfs2_commit_thread:2422 ERROR: status = -5, journal is already "
+    "aborted.\n"
+)
 BAD_BLOCK = "[  363.89] gfs2: fsid=alpha:lun-db.0: fatal: invalid metadata block - bh = 4658\n"
 
 
@@ -86,10 +90,15 @@ def test_a_host_whose_filesystem_has_shut_down_after_disk_errors_asks_for_fencin
     assert hosts.asking == ["b"]
 
 
-def test_so_does_one_whose_gfs2_has_withdrawn_after_a_failed_write(hosts):
+@pytest.mark.parametrize(
+    ("log", "dead"),
+    [(JOINED + WRITE_ERROR, ("gfs2 ro", 1)), (ABORTED, ("ocfs2 rw", 0))],
+    ids=["gfs2", "ocfs2"],
+)
+def test_so_does_one_that_could_not_write_its_journal(hosts, log, dead):
     hosts.params["holds"] = "lun-db=/srv/db"
-    (hosts.folder / "b/dmesg").write_text(JOINED + WRITE_ERROR)
-    hosts.mount("b", "gfs2 ro", 1)
+    (hosts.folder / "b/dmesg").write_text(log)
+    hosts.mount("b", *dead)
     hosts.wait(40)
     assert hosts.asking == ["b"]
 
