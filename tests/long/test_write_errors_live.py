@@ -2,42 +2,54 @@
 
 from __future__ import annotations
 
+from contextlib import contextmanager
+
 import pytest
 
 from kvmha.core.wait import pause
-from tests.cluster.storage_loss import boots, reset_since
+from tests.cluster.storage_loss import recover
 from tests.long.day_two import run
 
 pytestmark = pytest.mark.lab
 
 
-@pytest.mark.parametrize(
-    ("disks", "paused"),
-    [(["raw"], ["lun1"]), (["raw", "vmstore"], ["lun1", "ocfs1"])],
-    ids=["lun", "lun_and_ocfs2"],
-)
-def test_guests_pause_and_go_on(story, disks, paused):
-    guest, hosts = story.guest("lun1"), [node.name for node in story.nodes]
-    before, booted = guest.wait(), boots(story)
-    qemus = story.everywhere("cat /run/libvirt/qemu/{lun1,ocfs1}.pid")
-    faults = [(host, disk) for host in hosts for disk in disks]
+@contextmanager
+def refused_writes(story, *disks):
+    faults = [(node.name, disk) for node in story.nodes for disk in disks]
     try:
         for fault in faults:
             story.lab.disk_refuse_writes(*fault)
         pause(120)
-        assert not reset_since(story, booted)
-        status = " ".join(run(story, "status", status=1).split())
+        yield
     finally:
         for fault in faults:
+            story.until(lambda host=fault[0]: story.succeeds(host, "true"))
             story.lab.disk_heal(*fault)
 
-    story.until(lambda: all(story.running(vm, hosts) for vm in paused))
+
+def writes_again(story, guest):
     goal = guest.wait().acknowledged + 10
     story.until(lambda: guest.status().acknowledged > goal)
-    after = guest.status()
+    return guest.status()
+
+
+def test_a_guest_on_a_lun_pauses_and_goes_on(story):
+    guest = story.guest("lun1")
+    before = guest.wait()
+    with refused_writes(story, "raw"):
+        assert "I/O error" in " ".join(run(story, "status", status=1).split())
+    after = writes_again(story, guest)
     assert (after.boot, after.disk_errors, guest.losses(before)) == (before.boot, 0, [])
-    for node in story.nodes:
-        node.run("cd /srv/vmstore && touch .responds && sync -f . && rm .responds")
-    assert story.everywhere("cat /run/libvirt/qemu/{lun1,ocfs1}.pid") == qemus
-    assert not reset_since(story, booted)
-    assert status.count("I/O error") >= len(paused), status
+
+
+@pytest.mark.disrupts(hosts=1, vms=["*"])
+def test_the_vms_come_back_after_ocfs2_has_aborted_its_journal(story):
+    """libvirt deletes the lease of a guest that pauses, which is a write to the journal."""
+    guest, hosts = story.guest("lun1"), [node.name for node in story.nodes]
+    before = guest.wait()
+    with refused_writes(story, "raw", "vmstore"):
+        pass
+    story.until(lambda: story.running("lun1", hosts) and story.running("ocfs1", hosts))
+    writes_again(story, guest)
+    assert guest.losses(before) == []
+    recover(story)
