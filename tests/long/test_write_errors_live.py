@@ -42,7 +42,7 @@ def test_a_guest_on_a_lun_pauses_and_goes_on(story):
     assert (after.boot, after.disk_errors, guest.losses(before)) == (before.boot, 0, [])
 
 
-@pytest.mark.disrupts(hosts=1, vms=["*"])
+@pytest.mark.disrupts(hosts=2, vms=["*"])
 def test_the_vms_come_back_after_ocfs2_has_aborted_its_journal(story):
     """libvirt deletes the lease of a guest that pauses, which is a write to the journal."""
     guest, hosts = story.guest("lun1"), [node.name for node in story.nodes]
