@@ -55,8 +55,8 @@ class Cluster:
         return {name: self.offer(name, *args) for name in nodes}
 
     def offer(self, name, question):
-        libvirt = self.real if name != NEW else self.nothing if self.is_off else self.new
-        here = NodeContext(Runner(), load(self.pillar), name, uri=libvirt._uri)
+        host = self.real if name != NEW else self.nothing if self.is_off else self.new
+        here = NodeContext(Runner(), load(self.pillar), name, uri=host.libvirt.uri)
         return on_node.offer(here, question)
 
     def plan(self, snapshot=UP, fresh=(NEW,)):
