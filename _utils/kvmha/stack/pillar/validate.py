@@ -17,7 +17,6 @@ import kvmha.stack.notifications.validate
 import kvmha.stack.pillar.validate_drills
 import kvmha.stack.pillar.validate_places
 import kvmha.stack.resources.rules.validate_colocations
-import kvmha.stack.resources.rules.validate_domains
 import kvmha.stack.resources.rules.validate_ids
 import kvmha.stack.resources.rules.validate_orders
 import kvmha.stack.resources.rules.validate_placement

@@ -1,1 +1,0 @@
-vms[0].name: web2
