@@ -15,6 +15,8 @@ import yaml
 from hypothesis import settings
 from saltfactories.plugins.event_listener import EventListener
 
+from kvmha.core import files
+
 ROOT = Path(__file__).parent.parent
 
 # The same examples in each run; ``--hypothesis-profile default`` draws new ones.
@@ -34,6 +36,17 @@ def pytest_configure() -> None:
     """
     if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+@pytest.fixture
+def append_only(monkeypatch):
+    """Clear the flags that the test sets, so that its folders can be deleted."""
+    folders, real = set(), files.set_append_only
+    monkeypatch.setattr(files, "set_append_only", lambda *it: folders.add(it[0]) or real(*it))
+    yield
+    for folder in folders:
+        if Path(folder).is_dir() and not Path(folder).is_symlink():
+            real(folder, False)
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -123,7 +123,7 @@ def test_so_it_does_over_tcp_on_the_nodes_addresses_alone(story: Story) -> None:
 def test_a_second_start_by_hand_is_refused_and_harms_nothing(story: Story) -> None:
     """QEMU's own lock on a file of the cluster filesystem speaks before virtlockd's lease."""
     counted, started, source = story.counts(VM), boots(story), host(story)
-    assert story.lab.node(source).run(f"ls -A {LEASES}").stdout.strip()
+    assert LEASES in story.lab.node(source).run("ls -l /proc/$(pgrep -ox virtlockd)/fd").stdout
     node = other(story, source)
     done = node.run(f"virsh create /srv/vmstore/{VM}/{VM}.xml", check=False)
     assert done.returncode

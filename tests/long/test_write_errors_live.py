@@ -14,11 +14,12 @@ pytestmark = pytest.mark.lab
 
 
 @contextmanager
-def refused_writes(story, *disks):
+def refused_writes(story, *disks, first="true"):
     faults = [(node.name, disk) for node in story.nodes for disk in disks]
     try:
         for fault in faults:
             story.lab.disk_refuse_writes(*fault)
+        story.nodes[0].run(f"systemd-run sh -c '{first}'")
         pause(120)
         yield
     finally:
@@ -33,10 +34,12 @@ def writes_again(story, guest):
     return guest.status()
 
 
-def test_a_guest_on_a_lun_pauses_and_goes_on(story):
+@pytest.mark.parametrize("disks", [["raw"], ["raw", "vmstore"]], ids=["lun", "lun-and-ocfs2"])
+def test_a_guest_on_a_lun_pauses_and_goes_on(story, disks):
+    """Its leases are on OCFS2, and libvirt releases them when it pauses."""
     guest = story.guest("lun1")
     before = guest.wait()
-    with refused_writes(story, "raw"):
+    with refused_writes(story, *disks):
         assert "I/O error" in " ".join(run(story, "status", status=1).split())
     after = writes_again(story, guest)
     assert (after.boot, after.disk_errors, guest.losses(before)) == (before.boot, 0, [])
@@ -44,10 +47,9 @@ def test_a_guest_on_a_lun_pauses_and_goes_on(story):
 
 @pytest.mark.disrupts(hosts=2, vms=["*"])
 def test_the_vms_come_back_after_ocfs2_has_aborted_its_journal(story):
-    """libvirt deletes the lease of a guest that pauses, which is a write to the journal."""
     guest, hosts = story.guest("lun1"), [node.name for node in story.nodes]
     before = guest.wait()
-    with refused_writes(story, "raw", "vmstore"):
+    with refused_writes(story, "raw", "vmstore", first="touch /srv/vmstore/new; sync"):
         pass
     story.until(lambda: story.running("lun1", hosts) and story.running("ocfs1", hosts))
     writes_again(story, guest)

@@ -265,7 +265,7 @@ def test_a_no_in_the_matrix_is_a_failure_or_a_note(states, pillar, monkeypatch, 
 
 
 @pytest.fixture(name="leasing")
-def leasing_pillar(pillar, changed, tmp_path):
+def leasing_pillar(pillar, changed, tmp_path, append_only):
     changes = {"libvirt": {"locking": "virtlockd"}}
     changes["storage.filesystems[0].mount"] = str(tmp_path / "vmstore")
     return {"kvmha": changed(pillar["kvmha"], changes)}

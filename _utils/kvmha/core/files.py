@@ -10,12 +10,14 @@ does not. tests/checkout/test_writers.py keeps other ways of writing out of the 
 from __future__ import annotations
 
 import errno
+import fcntl
 import io
 import os
 import pwd
 import secrets
 import shutil
 import stat
+import struct
 import tempfile
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
@@ -36,6 +38,7 @@ _FLAGS = {
     "update": os.O_RDWR,
 }
 _LABEL = "security.selinux"
+_GET_FLAGS, _SET_FLAGS, _APPEND_ONLY = 0x80086601, 0x40086602, 0x20  # ioctl_iflags(2)
 _SCRATCH = ("/run/kvmha", "/var/cache/kvmha")
 _MAX_LINKS = 40  # as the kernel: path_resolution(7)
 
@@ -252,6 +255,20 @@ def set_label(path: str | Path, text: str) -> None:
         os.setxattr(own, _LABEL, f"{text}\0".encode(), follow_symlinks=False)
 
 
+def is_append_only(folder: str | Path) -> bool:
+    """Return True if ``folder`` has the flag of ``chattr +a``."""
+    with _open_folder(folder) as handle:
+        return bool(_flags(handle) & _APPEND_ONLY)
+
+
+def set_append_only(folder: str | Path, is_on: bool) -> None:
+    """Set or clear ``chattr +a``, which forbids deletions in ``folder`` and a new label on it."""
+    _refuse_if_read_only(folder)
+    with _open_folder(folder) as handle:
+        if bool((flags := _flags(handle)) & _APPEND_ONLY) != is_on:
+            fcntl.ioctl(handle, _SET_FLAGS, struct.pack("I", flags ^ _APPEND_ONLY))
+
+
 def link(target: str | Path, path: str | Path) -> None:
     """Make ``path`` a new symbolic link to ``target``."""
     with _changing(path) as (folder, name):
@@ -288,6 +305,19 @@ def sync(path: str | Path) -> None:
         os.fsync(handle)
     finally:
         os.close(handle)
+
+
+@contextmanager
+def _open_folder(path: str | Path) -> Iterator[int]:
+    handle = os.open(path, _FOLDER | os.O_NOFOLLOW)
+    try:
+        yield handle
+    finally:
+        os.close(handle)
+
+
+def _flags(handle: int) -> int:
+    return int(struct.unpack("I", fcntl.ioctl(handle, _GET_FLAGS, bytes(4)))[0])
 
 
 def _refuse_if_read_only(path: str | Path) -> None:

@@ -21,7 +21,7 @@ if {virsh} list --name | grep -qx {name}; then
 else echo @@; fi; echo @@
 ls -d {home}/{name}/* {fast}/{name}/* 2>/dev/null || true; echo @@
 cat {home}/{name}/.snapshots.json 2>/dev/null || true; echo @@
-ls {home}/.virtlockd 2>/dev/null || true
+for it in $(pgrep -x virtlockd); do readlink /proc/$it/fd/* || true; done
 """
 _READ = "qemu-img convert -U -f {} -O raw {} $bytes; stat -c %s $bytes; sha256sum <$bytes"
 

@@ -39,9 +39,12 @@ def plan_lockspace(spec: ClusterSpec) -> Plan:
     if old:
         mounts = ", ".join(filesystem.mount for filesystem in old)
         return Plan((Change.between("leases:filesystem", mounts, new.mount, Disruption.RELOAD),))
-    if _is_mounted(new) and lockspace.is_in_use(_folder(new)):
+    address = f"folder:{_folder(new)}"
+    if not (_is_mounted(new) and lockspace.is_in_use(_folder(new)) and _folder(new).is_dir()):
+        return Plan((Change(Action.CREATE, address, None, "for virtlockd's leases"),))
+    if _moving(new).exists() or files.is_append_only(_folder(new)):
         return Plan()
-    return Plan((Change(Action.CREATE, f"folder:{_folder(new)}", None, "for virtlockd's leases"),))
+    return Plan((Change(Action.RUN, address, None, "make it append-only"),))
 
 
 def apply_lockspace(runner: Runner, spec: ClusterSpec) -> None:
@@ -60,6 +63,8 @@ def apply_lockspace(runner: Runner, spec: ClusterSpec) -> None:
             files.write(_moving(new) / node.name, "")
         _tie(runner, spec, old, new)
         lockspace.forward(_folder(old), _folder(new))
+    if not _moving(new).exists():
+        files.set_append_only(_folder(new), True)
 
 
 def plan_host(spec: ClusterSpec, node: str) -> Plan:
@@ -102,12 +107,14 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
         virtlockd.retake(old, folder)
     with files.opened(folder / "lock", "append") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)  # so that one of the hosts is the last
+        files.set_append_only(folder, False)  # another host may just have ended the move
         lockspace.prune(folder)
         if _is_complete(spec, new, but=node):
             untie(runner, "the VMs", _ties(runner))
             for former in old:
                 lockspace.forget(former)
             files.remove_folder(_moving(new))
+            files.set_append_only(folder, True)
         files.remove(_moving(new) / node)
 
 

@@ -1,6 +1,8 @@
 """The folders of disk leases on the shared filesystems. During a move, all lead to the new one.
 
 virtlockd opens a lease by its path, follows links, and deletes that path when it releases it.
+A move relies on that. At other times the folder is append-only: a guest that pauses on an error
+releases its leases, and a deletion that the array refuses would abort the filesystem's journal.
 """
 
 from __future__ import annotations
@@ -30,7 +32,9 @@ def forward(old: Path, new: Path) -> None:
 
     That takes two renames. If this host dies between them, the next start of a VM does the second.
     """
+    files.set_append_only(new, False)
     if old.is_dir():
+        files.set_append_only(old, False)
         _link_leases(old, new, _held(old))
         if not _next(old).is_symlink():
             files.link(new, _next(old))

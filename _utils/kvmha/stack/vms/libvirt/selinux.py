@@ -206,9 +206,19 @@ def _correct(types: Types, mount: str, wrong: list[Wrong]) -> None:
     """Judge each path again just before it is labelled: a VM may have started since."""
     for item in _judge(types, mount, [item.path for item in wrong]):
         try:
-            files.set_label(item.path, desired_selinux.label_of(item.wanted))
+            _set_label(item.path, desired_selinux.label_of(item.wanted), mount)
         except OSError as error:
             if error.errno != errno.ENOENT:
                 text = f"cannot label {item.path} as {item.wanted}: {error.strerror}"
                 hint = f"check that the filesystem has extended attributes; see {HOW_TO}"
                 raise KvmhaError(text, hint=hint) from None
+
+
+def _set_label(path: str, label: str, mount: str) -> None:
+    """If this is interrupted, the next deployment makes the lockspace append-only again."""
+    is_protected = path == lockspace(mount) and Path(path).is_dir() and files.is_append_only(path)
+    if is_protected:
+        files.set_append_only(path, False)
+    files.set_label(path, label)
+    if is_protected:
+        files.set_append_only(path, True)

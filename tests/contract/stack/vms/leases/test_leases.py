@@ -115,7 +115,7 @@ class Site:
 
 
 @pytest.fixture
-def site(example, changed, tmp_path_factory, monkeypatch):
+def site(example, changed, tmp_path_factory, monkeypatch, append_only):
     folder, lab = tmp_path_factory.mktemp("m"), example("lab")
     filesystems = [
         {"name": name, "device": f"/dev/disk/by-id/scsi-{name}", "mount": str(folder / name)}
@@ -130,6 +130,11 @@ def test_at_each_step_a_guest_runs_once_and_can_change_its_host(site):
     first, second = site.hosts
     site.start(0, "a")
     site.start(1, "b")
+    assert "append-only" in leases.plan_lockspace(site.spec).text()
+    leases.apply_lockspace(Runner(), site.spec)
+    first.run("suspend", "a")
+    assert len(list((site.folder / "old/.virtlockd").iterdir())) == 2
+    first.run("resume", "a")
     before = desired.desired_lockd_conf(site.spec, desired.Observed())
     site.choose("new")
     observed = desired.Observed('lock_manager = "lockd"\n', before)
@@ -152,6 +157,7 @@ def test_at_each_step_a_guest_runs_once_and_can_change_its_host(site):
 
     site.follow(1)
     assert "-leases-" not in site.cib and not leases.plan_host(site.spec, site.on(0))
+    assert files.is_append_only(site.folder / "new/.virtlockd")
     files.remove_folder(site.folder / "old")
     site.refuses(0, "b")
     assert second.run("domstate", "b", "--reason").strip() == "running (booted)"

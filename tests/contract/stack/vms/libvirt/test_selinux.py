@@ -44,7 +44,7 @@ def pillar(example, changed, tmp_path):
 
 
 @pytest.fixture
-def modules(tmp_path, monkeypatch):
+def modules(tmp_path, monkeypatch, append_only):
     """Make this an enforcing host; return the names of its policy modules."""
     installed, real = ["base", "virt"], Runner.run
 
@@ -91,6 +91,7 @@ def test_labels_are_previewed_set_once_and_never_taken_from_a_vm(states, mounted
         files.write(mounted / name, "")
         if label:
             files.set_label(mounted / name, label)
+    files.set_append_only(mounted / ".virtlockd", True)
     (mounted / "web1/link").symlink_to(mounted / "not-a-vm")
     before, spec = types(mounted), load(pillar)
     text = f"{mounted} is unlabeled_t instead of virt_image_t, and 9 more"
@@ -108,6 +109,7 @@ def test_labels_are_previewed_set_once_and_never_taken_from_a_vm(states, mounted
         "web1/serial.log": "virt_log_t",
     }
     assert files.label(mounted / "web1/running.raw") == OF_A_VM
+    assert files.is_append_only(mounted / ".virtlockd")
     assert labelled("labels")["changes"] == {} == selinux.mislabelled(Runner(), spec)
 
 
