@@ -102,13 +102,18 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         yield Problem(name, text, "salt-run kvmha.plan shows its removal", "NODE_UNLISTED")
 
 
+def end_maintenance_command(node: str) -> str:
+    """Return the command that ends the maintenance of ``node``."""
+    return f"salt-run kvmha.maintenance {node} end=True confirm={node}"
+
+
 def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Yield the nodes that ``kvmha.stop`` has stopped."""
     if names := [name for name, host in status.snapshot.each(Host).items() if host.held]:
         hint = f"salt-run kvmha.start confirm={spec.cluster.name}"
         out = (name for name in names if status.snapshot.reason_of(name, needs_quorum=False))
         if node := next(out, ""):  # the others lost quorum
-            hint = f"salt-run kvmha.maintenance {node} end=True confirm={node}"
+            hint = end_maintenance_command(node)
         yield Problem(", ".join(names), "the cluster services are masked", hint, "CLUSTER_STOPPED")
 
 

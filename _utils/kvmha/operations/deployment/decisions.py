@@ -12,7 +12,7 @@ if TYPE_CHECKING:  # many commands load this file, and few need these
     from kvmha.core.allowance import Allowance
     from kvmha.jobs.run_record import Run
     from kvmha.operations.deployment.cluster_plan import ClusterPlan
-    from kvmha.operations.deployment.due import Due
+    from kvmha.operations.deployment.due_steps import Due
     from kvmha.stack.stages.steps import Step
 from collections.abc import Sequence
 from dataclasses import dataclass, field

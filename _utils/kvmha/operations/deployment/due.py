@@ -4,32 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 
-from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
 from kvmha.operations.deployment.cluster_plan import Part
+from kvmha.operations.deployment.due_steps import Due
 from kvmha.operations.deployment.stages import MasterStep, Stage, stages
-from kvmha.stack.stages.node_steps import RECORD, vms
+from kvmha.stack.stages.node_steps import RECORD
 from kvmha.stack.stages.steps import Cause, Kind, NodeSls, Step, Trigger
-
-
-@immutable
-class Due:
-    """``steps`` is SLS -> ID of a step -> the nodes that run it; an SLS that it omits runs whole.
-
-    ``idle`` has the names of the master's states that have nothing to do, each with the notes of
-    its plan. ``settled`` are the IDs of the steps that the run's last plan leaves out.
-    """
-
-    steps: Mapping[str, Mapping[str, list[str]]]
-    idle: dict[str, tuple[str, ...]]
-    settled: frozenset[str] = frozenset()
-
-    def changed_vms(self, spec: ClusterSpec) -> list[str]:
-        """Return the VMs whose step is not ``settled``."""
-        domains = (step for step in vms(spec) if step.kind is Kind.DOMAIN)
-        return [step.arguments["vm"] for step in domains if step.id not in self.settled]
 
 
 def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:

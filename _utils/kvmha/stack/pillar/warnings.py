@@ -20,7 +20,7 @@ from kvmha.stack.resources import placement
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.storage.multipath.warnings import path_warnings
-from kvmha.stack.vm_backup.desired import filesystem_with_backups
+from kvmha.stack.vm_backup.validate import filesystem_with_backups
 from kvmha.stack.vms.open_ports import open_ports
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")

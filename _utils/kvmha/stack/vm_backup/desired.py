@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.model.cluster import ClusterSpec
-from kvmha.model.storage import Filesystem
 from kvmha.stack.host.desired_timer import Settings, Timer
 
 TIMER = Timer(
@@ -23,9 +21,3 @@ def files(document: Mapping[str, Any], node: str) -> dict[str, str]:
     """Return path -> text of the timer's files; ``document`` is the pillar's."""
     settings = TIMER.settings(Settings(node, document))
     return settings | TIMER.units(1000 * TICK_SECONDS)
-
-
-def filesystem_with_backups(spec: ClusterSpec) -> Filesystem | None:
-    """Return the cluster's own filesystem that has ``vm_backups.directory``, if one does."""
-    path = f"{spec.vm_backups.directory}/"
-    return next((it for it in spec.storage.filesystems if path.startswith(f"{it.mount}/")), None)

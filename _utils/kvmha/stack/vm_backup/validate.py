@@ -1,4 +1,4 @@
-"""Rules for the schedule of the VMs' backups."""
+"""Rules for the schedule and the directory of the VMs' backups."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from kvmha.core.errors import Problem
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import known
 from kvmha.model.rules import rule
+from kvmha.model.storage import Filesystem
 
 
 @rule("vm_backups.directory", "vms[].backup")
@@ -29,3 +30,9 @@ def scheduled_backups_name_vms(spec: ClusterSpec) -> Iterator[Problem]:
             if name not in names:
                 place, message = f"vm_backups.{key}[{index}]", f"there is no VM {name!r}"
                 yield Problem(place, message, known(name, names), "BACKUP_VM_UNKNOWN")
+
+
+def filesystem_with_backups(spec: ClusterSpec) -> Filesystem | None:
+    """Return the cluster's own filesystem that has ``vm_backups.directory``, if one does."""
+    path = f"{spec.vm_backups.directory}/"
+    return next((it for it in spec.storage.filesystems if path.startswith(f"{it.mount}/")), None)

@@ -26,10 +26,10 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.model.vms.disks import Disk
 from kvmha.stack.disks import blockdev, disk_io, disk_sources, identity, owners
+from kvmha.stack.disks.format_written import RECORD, Written
 from kvmha.stack.disks.samples import PAGE
 from kvmha.stack.vms import images
 from kvmha.stack.vms.domain import desired_disks as domain_disks
-from kvmha.stack.vms.domain.desired_disks import Written
 from kvmha.stack.vms.lock import vm_lock
 
 _MAKERS = (("xorriso", "-as", "mkisofs"), ("genisoimage",), ("mkisofs",))
@@ -249,7 +249,7 @@ def _note(spec: ClusterSpec, vm: Vm, disk: Disk, state: str, **more: str) -> Non
 
 
 def _record_path(spec: ClusterSpec, vm: Vm) -> Path:
-    return Path(spec.folder_of(vm), domain_disks.RECORD)
+    return Path(spec.folder_of(vm), RECORD)
 
 
 def _read_record(spec: ClusterSpec, vm: Vm) -> Written:

@@ -19,6 +19,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import BASIC
+from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.operations.cluster.acceptance import on_node
 from kvmha.operations.cluster.acceptance.record import FILE, Record
 from kvmha.operations.deployment import system_failover, system_plan
@@ -79,7 +80,7 @@ def plan_problems(master: Master) -> list[str]:
     plan = system_plan.plan(master)
     lines = [*plan["problems"], *plan["health"]]
     lines += [
-        f"{node} is in maintenance (hint: {maintenance.end_command(node)})"
+        f"{node} is in maintenance (hint: {end_maintenance_command(node)})"
         for node in master.run.out
     ]
     if plan["changes"]:

@@ -27,6 +27,7 @@ from kvmha.operations.cluster.config_backup.reading import NodeConfig, read
 from kvmha.stack.corosync import corosync, diff, started_with
 from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import format_conf as corosync_conf
+from kvmha.stack.disks.format_written import Written
 from kvmha.stack.fencing import desired_sbd, setup
 from kvmha.stack.fencing.desired_disk_change import reaches
 from kvmha.stack.host import format_sysconfig as sysconfig
@@ -44,7 +45,7 @@ from kvmha.stack.resources.vms import on_filesystem
 from kvmha.stack.vms import moves
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import generation
-from kvmha.stack.vms.domain.desired_disks import FILLED, STARTED, Written
+from kvmha.stack.vms.domain.desired_disks import FILLED, STARTED
 from kvmha.stack.vms.domain.needs import needs
 from kvmha.stack.vms.domain.system_guard import require_accepted
 from kvmha.stack.vms.libvirt.client import Libvirt

@@ -22,7 +22,7 @@ from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.resources import storage_watch, uplink_watch
 from kvmha.stack.vm_backup import schedule
-from kvmha.stack.vm_backup.desired import filesystem_with_backups
+from kvmha.stack.vm_backup.validate import filesystem_with_backups
 from kvmha.stack.vms.libvirt.migration_blockers import TPM_NEEDS
 from kvmha.stack.vms.libvirt.migration_default import obstacle
 

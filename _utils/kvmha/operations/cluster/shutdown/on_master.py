@@ -24,12 +24,13 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, known
 from kvmha.observing.problems import guests, sickness
+from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.observing.problems.stopping import resets
 from kvmha.observing.problems.waiting import waits_for_all
 from kvmha.operations.cluster.config_backup.on_master import around_change
 from kvmha.operations.cluster.shutdown.on_node import plan_stop_all, stop_all, stop_waiting
 from kvmha.operations.host.maintenance import on_node as maintenance_node
-from kvmha.operations.host.maintenance.on_master import busy_vms, end_command, is_held
+from kvmha.operations.host.maintenance.on_master import busy_vms, is_held
 from kvmha.operations.vm.tasks.on_node import vacate
 from kvmha.stack.services import desired_restarts
 
@@ -219,7 +220,9 @@ def _leave_out_dead(job: Job) -> list[str]:
     reasons = [half] if is_changing(job) else []
     for node in (node for node in job.snapshot.nodes if node.name not in absent):
         if job.snapshot.reason_of(node.name):
-            reasons.append(f"{node.name} is in maintenance (hint: {end_command(node.name)})")
+            reasons.append(
+                f"{node.name} is in maintenance (hint: {end_maintenance_command(node.name)})"
+            )
         elif not node.answered:
             hint = "docs/how-to/maintenance.md#without-one-host"
             reasons.append(

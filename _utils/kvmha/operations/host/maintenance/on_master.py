@@ -24,6 +24,7 @@ from kvmha.observing.facts.aspects import Aspect, Host, known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.checks import problems as problems_of
+from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.stopping import resets
 from kvmha.operations.cluster.config_backup.on_master import around_change
@@ -76,7 +77,7 @@ def _begin(job: Job, node: str, reason: str) -> Work:
         return [
             *(f"{vm} is not in the cluster and still runs there" for vm in foreign),
             *job.snapshot.unknown(Aspect.HYPERVISOR, answering),
-            f"{node} may be switched off; afterwards: {end_command(node)}",
+            f"{node} may be switched off; afterwards: {end_maintenance_command(node)}",
         ]
 
     job.leave_out(set(job.snapshot.out_of_service) - {node})
@@ -111,11 +112,6 @@ def _end(job: Job, node: str) -> Work:
         command=("maintenance", node, "end=True"),
         closing=lambda: [f"{node} is in service"],
     )
-
-
-def end_command(node: str) -> str:
-    """Return the command that ends the maintenance of ``node``."""
-    return command_line("maintenance", node, "end=True", f"confirm={node}")
 
 
 def foreign_vms(job: Job, node: str) -> list[str]:

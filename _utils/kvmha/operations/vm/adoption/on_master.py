@@ -14,8 +14,8 @@ from kvmha.jobs.job import Job
 from kvmha.jobs.runner import Step, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
+from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.operations.cluster.config_backup.on_master import around_change
-from kvmha.operations.host.maintenance.on_master import end_command
 from kvmha.operations.vm.adoption import desired, on_node
 from kvmha.operations.vm.adoption.steps import rehearse, take
 from kvmha.operations.vm.adoption.survey import examined, require_filesystem
@@ -74,7 +74,8 @@ def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "")
     (candidate,) = examined(job.nodes, [Candidate(name, _host(name, node, observed), observed)])
     verdict = judge(job.master.document(None), job.cluster, candidate, live=live)
     absent = [
-        f"{out} is in maintenance, without the shared storage (hint: {end_command(out)})"
+        f"{out} is in maintenance, without the shared storage "
+        f"(hint: {end_maintenance_command(out)})"
         for out in job.snapshot.out_of_service
     ]
     if isinstance(verdict, desired.Case):

@@ -21,6 +21,7 @@ from kvmha.model.storage_part import HasStorage
 from kvmha.model.volumes import path, volumes
 from kvmha.stack.disks import blockdev, disk_io
 from kvmha.stack.disks import owners as disk_owners
+from kvmha.stack.disks.format_written import RECORD, Written
 from kvmha.stack.host.homes import housed
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
@@ -32,7 +33,6 @@ from kvmha.stack.storage.growth.layers import physical_volumes
 from kvmha.stack.storage.lvm import desired as lvm_desired
 from kvmha.stack.storage.lvm import format_report
 from kvmha.stack.storage.lvm.format_report import Report
-from kvmha.stack.vms.domain.desired_disks import RECORD, Written
 
 UNREAD = Report()
 _LONG = 600.0  # seconds: a command waits for DLM to recover from a node's death

@@ -29,7 +29,7 @@ from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.merge import owned
 
-RECORD, SEED, ANSWERS = "disks.json", "seed.iso", "answers.iso"
+SEED, ANSWERS = "seed.iso", "answers.iso"
 STARTED, FILLED, FINISHED = "started", "filled", "finished"
 INSTALL = "install"  # ends the address of an unattended installation
 _POLICY = {"error_policy": "stop", "rerror_policy": "report"}
@@ -39,19 +39,6 @@ _TARGETS = {
     "sata": [f"sd{letter}" for letter in "fedcbaghijklmnopqrstuvwxyz"],
     "virtio": [f"vdz{letter}" for letter in reversed(string.ascii_lowercase)],
 }
-
-
-@immutable
-class Written:
-    """``disks.json``: how far each volume or device was written, by its place.
-
-    ``disks`` also has the format of each qcow2 file that was made, by its path.
-    ``seed`` is the digest of the seed's files, ``install`` the state of the installer.
-    """
-
-    disks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    seed: str = ""
-    install: str = ""
 
 
 @immutable
