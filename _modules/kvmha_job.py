@@ -59,7 +59,7 @@ def act(
 
     .. code-block:: bash
 
-        salt ha-host1 kvmha_job.act stack.vms.vm_power.start confirm=alpha
+        salt ha-host1 kvmha_job.act stack.vm_power.start confirm=alpha
     """
     return _perform("act", name, arguments or {}, spec, confirm, test=test)
 

@@ -14,12 +14,12 @@ from kvmha.jobs.salt_adapter.modules import own_path, user_errors
 from kvmha.jobs.salt_adapter.step_context import step_context
 from kvmha.stack import handlers
 from kvmha.stack.pillar import load_own
+from kvmha.stack.vms.actions.definition import definition, offers
+from kvmha.stack.vms.actions.usage import usage
 from kvmha.stack.vms.domain import desired as domain
-from kvmha.stack.vms.domain import desired_xml, system_offers
+from kvmha.stack.vms.domain import desired_xml
 from kvmha.stack.vms.domain import format as domain_format
-from kvmha.stack.vms.domain import system_definition as domain_system
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.usage import usage
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -204,7 +204,7 @@ def record_host(spec: dict[str, Any] | None = None) -> str:
     """
     cluster = load_own(__pillar__, spec)
     try:
-        system_offers.record(Runner(), cluster, cluster.name_of_minion(__opts__["id"]))
+        offers.record(Runner(), cluster, cluster.name_of_minion(__opts__["id"]))
     except (KvmhaError, OSError) as error:
         return f"not recorded: {error}"
     return ""
@@ -271,6 +271,6 @@ def heartbeat(spec: dict[str, Any] | None = None, vm: str = "") -> dict[str, Any
     cluster = _here(spec).for_libvirt
     vm_spec = domain.find(cluster, vm)
     if vm_spec.heartbeat == "serial":
-        size, last_line = domain_system.serial_output(cluster, vm_spec)
+        size, last_line = definition.serial_output(cluster, vm_spec)
         return {"kind": "serial", "value": size, "said": last_line}
     return {"kind": "cpu", "value": usage.cpu_time(vm_spec.name)}

@@ -19,8 +19,8 @@ from kvmha.stack.fencing import fencer
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import secrets_of
-from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.resources import apply as resources_apply
+from kvmha.stack.resources.retry_status import status_and_limits
 
 __opts__: dict[str, Any]
 __pillar__: dict[str, Any]
@@ -93,7 +93,7 @@ def capacity(cib_file: str | None = None) -> dict[str, list[str]]:
 
         salt ha-host1 pacemaker.capacity
     """
-    return resources_system.losses(Runner(), own_path(__opts__, cib_file))
+    return resources_apply.losses(Runner(), own_path(__opts__, cib_file))
 
 
 @user_errors
@@ -202,7 +202,7 @@ def export(cib_file: str | None = None, text: str = "") -> dict[str, Any]:
         salt-call --local pacemaker.export cib_file=/root/cib.xml --out=yaml
     """
     known = {} if text else secrets_of(__pillar__)  # the keys would confirm a guessed value
-    configuration = resources_system.export(Runner(), known, own_path(__opts__, cib_file), text)
+    configuration = resources_apply.export(Runner(), known, own_path(__opts__, cib_file), text)
     return {"cib": configuration, "agents": "report"}
 
 

@@ -42,7 +42,7 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
     """
     from kvmha.jobs.salt_adapter.node_pillar import rendered_in_memory
     from kvmha.operations.cluster.pillar_check import pillar_check
-    from kvmha.stack.pillar import system_files as pillar
+    from kvmha.stack.pillar import pillar_files as pillar
 
     keep_quiet(__opts__)
     try:

@@ -18,9 +18,9 @@ from kvmha.core.values import MIB
 from kvmha.operations.vm.adoption.originals import Originals
 from kvmha.operations.vm.adoption.transfer import Transfer
 from kvmha.stack.pillar import load
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.record import ADOPTION
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import ADOPTION
 from tests.support.real import libvirtd
 from tests.support.real.two_libvirts import pillar_of
 

@@ -21,9 +21,9 @@ from kvmha.core.values import MIB
 from kvmha.model.cluster import ClusterSpec, monitor_path, xml_path
 from kvmha.model.vms import Vm
 from kvmha.stack.pillar import load
-from kvmha.stack.resources.agents.system_install import FOLDER
+from kvmha.stack.resources.agent_install import FOLDER
 from kvmha.stack.resources.vms import primitive
-from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain import desired_monitor
 from kvmha.stack.vms.domain.desired import Observed, desired_xml
 from lab.guest import boot_sector
 from tests.support.real import cluster_of_one

@@ -24,9 +24,9 @@ from kvmha.stack.pacemaker.agents import Catalogue  # noqa: E402
 from kvmha.stack.pacemaker.cib import document as cib  # noqa: E402
 from kvmha.stack.pacemaker.cib import merge as cib_merge  # noqa: E402
 from kvmha.stack.pillar import load_part  # noqa: E402
+from kvmha.stack.resources import apply as resources  # noqa: E402
 from kvmha.stack.resources import desired as resources_desired  # noqa: E402 - the seconds of importing are measured
-from kvmha.stack.resources import system_apply as resources  # noqa: E402
-from kvmha.stack.resources.system_agent_types import Typed  # noqa: E402
+from kvmha.stack.resources.agent_types import Typed  # noqa: E402
 
 IMPORTING = time.monotonic() - started
 

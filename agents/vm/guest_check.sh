@@ -6,7 +6,7 @@ readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 readonly BUSY_BYTES=$((64 << 20)) QUIET=60 SHUTDOWN=300
 # A guest is restarted RESTARTS times at most, until it has passed its checks for WELL seconds.
 readonly RESTARTS=2 WELL=600
-readonly UNREACHABLE=68 SILENT=75 # statuses of a check: see stack/vms/desired_monitor.py
+readonly UNREACHABLE=68 SILENT=75 # statuses of a check: see stack/vms/domain/desired_monitor.py
 readonly failing=$markers.failing rebooted=$markers.rebooted had_agent=$markers.agent
 readonly restarted=$markers.restarted left_running=$run/left-running/$name
 readonly listener=$run/vms/.reboot-listener

@@ -1,6 +1,6 @@
 # -- start ---------------------------------------------------------------------------------------
 
-# Completes `forward` in stack/vms/leases/lockspace.py, if its host has died between two renames.
+# Completes `forward` in stack/vms/actions/leases/lockspace.py, if its host has died between two renames.
 complete_lockspace_move() {
     local text pattern=$'\nfile_lockspace_dir = "([^"]+)"'
     read -rd '' text < /etc/libvirt/qemu-lockd.conf

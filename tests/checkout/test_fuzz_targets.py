@@ -13,7 +13,7 @@ WITHOUT_PARSER = {
     "observing/views/format_prometheus.py",  # only writes
     "stack/notifications/format_message.py",  # only writes
     "stack/vm_backup/format_records.py",  # the classes of a JSON record
-    "stack/vms/snapshots/format_catalogue.py",  # the classes of a JSON record
+    "stack/vms/files/format_catalogue.py",  # the classes of a JSON record
 }
 
 

@@ -18,7 +18,7 @@ PROGRAM = (
 # A word of a command line, or the constant part of f"qemu-{name}".
 WORD = re.compile(rf"(?:\S*/)?(?:{PROGRAM}|qemu-)")
 IN_TEXT = re.compile(rf"(?<![\w-]){PROGRAM}(?![\w-])")
-GUARD = "_utils/kvmha/stack/vms/guard/guard.py"
+GUARD = "_utils/kvmha/stack/vms/files/guard/guard.py"
 EXPECTED = [
     ("_utils/kvmha/stack/host/platforms.py", "qemu-img"),  # a package
     # It gets only copies whose headers root has written, in a folder of root's alone.

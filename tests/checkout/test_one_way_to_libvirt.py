@@ -22,7 +22,7 @@ EXPECTED = {
     # Shell scripts, which run without Python:
     "operations/drills/faults/migration.py",
     "stack/agents/embedded.py",
-    "stack/vms/desired_monitor.py",
+    "stack/vms/domain/desired_monitor.py",
 }
 
 

@@ -35,7 +35,7 @@ def test_xml_has_one_reader():
 
 def test_only_the_readers_of_pillars_and_imports_name_another_encoding_than_utf8():
     assert files_with(TEXT) == {
-        "stack/pillar/system_files.py",
+        "stack/pillar/pillar_files.py",
         "operations/vm/importing/format_text.py",
     }
 
@@ -43,7 +43,7 @@ def test_only_the_readers_of_pillars_and_imports_name_another_encoding_than_utf8
 def test_yaml_is_loaded_only_within_limits():
     """The first pillar reads back what it has written."""
     assert files_with(YAML) == {
-        "stack/pillar/system_files.py",
+        "stack/pillar/pillar_files.py",
         "model/schema/form_yaml.py",
         "operations/cluster/first_pillar/desired.py",
     }

@@ -75,8 +75,8 @@ def test_every_code_of_the_status_is_on_its_page():
             for it in ("checks", "backups", "cluster", "storage", "vms")
         ),
         *("observing/problems/disks.py", "stack/resources/retries.py"),
-        "stack/fencing/failover_result.py",
-        *("observing/problems/guests.py", "stack/vms/snapshots/listing.py"),
+        "stack/history/failover_result.py",
+        *("observing/problems/guests.py", "stack/vms/actions/snapshots/listing.py"),
         "stack/pacemaker/cib/marks.py",
         "observing/problems/settings.py",
         "observing/problems/pinned.py",

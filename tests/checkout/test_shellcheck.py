@@ -12,8 +12,8 @@ from kvmha.core.runner import Runner
 from kvmha.stack.agents import scripts
 from kvmha.stack.host import desired_runtime
 from kvmha.stack.pillar import load
-from kvmha.stack.resources.agents import system_install as agents
-from kvmha.stack.vms import desired_monitor
+from kvmha.stack.resources import agent_install as agents
+from kvmha.stack.vms.domain import desired_monitor
 
 # For each code, what must match "MESSAGE | LINE OF THE SCRIPT". A directive in the script itself
 # would be a change to deploy on every cluster.

@@ -39,15 +39,19 @@ EXCEPTIONS = {
     "_utils/kvmha/operations/cli/__init__.py": {
         "os.open(os.devnull, os.O_WRONLY)": "stores nothing"
     },
-    "_utils/kvmha/stack/vms/tasks/child.py": {"os.open(os.devnull, os.O_RDWR)": "stores nothing"},
-    "_utils/kvmha/stack/vms/guard/sandbox.py": {
+    "_utils/kvmha/stack/vms/files/tasks/child.py": {
+        "os.open(os.devnull, os.O_RDWR)": "stores nothing"
+    },
+    "_utils/kvmha/stack/vms/files/guard/sandbox.py": {
         "folder.mkdir": "a mount point in a tmpfs that no other process sees",
         "inside.touch": "a mount point in a tmpfs that no other process sees",
     },
     "_utils/kvmha/stack/vms/libvirt/migration_tls.py": {
         "os.fchown": "on a file that files.replacing has opened"
     },
-    "_utils/kvmha/stack/vms/lock.py": {"stream.truncate": "on a file that files.opened has opened"},
+    "_utils/kvmha/stack/vms/files/tasks/lock.py": {
+        "stream.truncate": "on a file that files.opened has opened"
+    },
     "lab/supervisor.py": {"disk.truncate": "on a file that files.opened has opened"},
     "lab/san.py": {"stream.truncate": "on a file that files.opened has opened"},
     "lab/images.py": {

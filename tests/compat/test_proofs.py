@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kvmha.stack.fencing.failover_result import doubts, without_defaults
+from kvmha.stack.history.failover_result import doubts, without_defaults
 from kvmha.stack.pillar import load
 from kvmha.upgrades.failover_proofs import hashed_sections
 

@@ -19,9 +19,8 @@ from kvmha.stack.pacemaker import desired_xml
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import merge as cib_merge
 from kvmha.stack.pillar import load, load_part
-from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import apply, desired
+from kvmha.stack.resources import apply as resources
 from tests.support import round_trip
 
 ROOT = Path(__file__).parents[2]
@@ -78,7 +77,7 @@ def attempt_plan(random: Random) -> str:
     with tempfile.TemporaryDirectory(prefix="kvmha-fuzz-") as folder:
         path = Path(folder, "cib.xml")
         path.write_bytes(broken(random))
-        exported = load_part({"cib": resources_system.export(Runner(), {}, str(path))})
+        exported = load_part({"cib": apply.export(Runner(), {}, str(path))})
         assert not resources.plan(Runner(), desired.of_words(exported.cib), str(path))
         resources.plan(Runner(), random.choice(examples()), str(path))
     return "planned"

@@ -44,10 +44,9 @@ from kvmha.stack.storage.ocfs2 import format_o2cb
 from kvmha.stack.vm_backup.take import format_libvirt
 from kvmha.stack.vm_backup.transfer import format_qcow2
 from kvmha.stack.vm_backup.transfer.clusters import CLUSTER, Clusters
-from kvmha.stack.vms import format_image
 from kvmha.stack.vms.domain import desired_xml as domain_xml
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.install import format_grub
+from kvmha.stack.vms.domain import format_grub, format_image
 from kvmha.stack.vms.libvirt import (
     format_conf,
     format_objects,

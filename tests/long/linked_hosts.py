@@ -25,8 +25,8 @@ from kvmha.operations.deployment.decisions import Move
 from kvmha.operations.vm.migration import on_master as vm_migration
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms
+from kvmha.stack.vms.domain.migration_blockers import version_in
 from kvmha.stack.vms.libvirt import desired
-from kvmha.stack.vms.libvirt.migration_blockers import version_in
 from tests.fleet.minions import Minions
 from tests.salt.conftest import MASTER, options
 from tests.support.real import disks, firmware_hosts, two_libvirts

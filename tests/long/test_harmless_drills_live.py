@@ -11,8 +11,8 @@ from contextlib import contextmanager
 
 import pytest
 
+from kvmha.stack.resources.agent_install import FOLDER
 from kvmha.stack.resources.agents import storage_watch, virtual_domain
-from kvmha.stack.resources.agents.system_install import FOLDER
 from tests.cluster.drilling import SLOW, assert_nothing_left, assert_passed, drill, steps
 from tests.cluster.storage_loss import recover
 from tests.long.day_two import edited

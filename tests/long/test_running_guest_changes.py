@@ -27,15 +27,15 @@ from kvmha.core.wait import eventually
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import running_disks
+from kvmha.stack.vms.actions import running_disks
+from kvmha.stack.vms.actions.definition import definition, live_changes, offers
 from kvmha.stack.vms.domain import format as domain_format
-from kvmha.stack.vms.domain import system_definition, system_live, system_offers
 from kvmha.stack.vms.domain.live import live
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
 from lab import guest, linux_guest
+from tests.contract.stack.vms.actions.test_running_disks import Dying
 from tests.contract.stack.vms.libvirt.test_states import GRAINS, ROOT, no_log_kept_for_later
-from tests.contract.stack.vms.test_running_disks import Dying
 from tests.support.real.libvirtd import QEMU_CONF, private
 
 __all__ = ["no_log_kept_for_later"]
@@ -102,7 +102,7 @@ class Node:
         return done
 
     def pending(self) -> dict[str, tuple[str, ...]]:
-        return system_definition.pending(Runner(), load(self.pillar))
+        return definition.pending(Runner(), load(self.pillar))
 
     def virsh(self, *arguments: str) -> str:
         return Runner().run(["virsh", "-q", "-c", self.uri, *arguments], timeout=300).stdout
@@ -155,7 +155,7 @@ def started(example, changed, tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch, private(folder, QEMU_CONF, network) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
         patch.setattr(answers, "before_reading", lambda *_: None)
-        patch.setattr(system_offers, "SYSTEM", uri)
+        patch.setattr(offers, "SYSTEM", uri)
         patch.setattr(running_disks, "any_runs", lambda _: True)
         patch.setattr(Libvirt, "__init__", partialmethod(Libvirt.__init__, uri=uri, backend=VIRSH))
         patch.setattr(Blocks, "__init__", partialmethod(Blocks.__init__, uri=uri))
@@ -271,7 +271,7 @@ def test_a_card_reaches_its_vlan_and_no_other(node):
 
 
 def test_a_guest_that_ignores_an_unplug_holds_up_no_other(node, monkeypatch):
-    monkeypatch.setattr(system_live, "RELEASE_SECONDS", 3)
+    monkeypatch.setattr(live_changes, "RELEASE_SECONDS", 3)
     node.old1["interfaces"] = []
     node.web1["disks"].append({"file": "3.raw", "size": "3MiB"})
     done = node.deploy({"resource_restart": ["old1"]})
@@ -299,7 +299,7 @@ def test_a_killed_run_is_continued_and_leaves_no_disk_that_is_not_ours(node):
     if not (child := os.fork()):
         try:
             dying = Libvirt(Dying("attach-device"))
-            system_live.apply(Runner(), dying, load(node.pillar), "ha-host1", None)
+            live_changes.apply(Runner(), dying, load(node.pillar), "ha-host1", None)
         finally:
             os._exit(0)
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 9
@@ -314,16 +314,16 @@ def test_a_killed_run_is_continued_and_leaves_no_disk_that_is_not_ours(node):
 def test_a_highstate_waits_for_the_node_that_writes_the_xml(node, monkeypatch):
     node.web1["disks"].append({"file": "8.raw", "size": "8MiB"})
     with monkeypatch.context() as patch:
-        patch.setattr(system_live, "WRITE_SECONDS", 0)
+        patch.setattr(live_changes, "WRITE_SECONDS", 0)
         assert "not updated yet" in node.states()["libvirt_domain.running_updated"]("x")["comment"]
     node.has_disks(3, 32)
     spec, minion = (
         load(node.pillar),
-        system_definition.Minion("ha-host2", str, str, print, lambda _: print),
+        definition.Minion("ha-host2", str, str, print, lambda _: print),
     )
     arguments = (Runner(), minion, spec, spec.vms[1], None)
     update = node.states()["libvirt_domain.running_updated"]
-    (writer := threading.Timer(5, system_definition.apply, arguments, {"live": False})).start()
+    (writer := threading.Timer(5, definition.apply, arguments, {"live": False})).start()
     result = update("x")
     writer.join()
     assert result["result"] and result["changes"], result["comment"]

@@ -18,7 +18,8 @@ import pytest
 from kvmha.core import files
 from kvmha.core.wait import eventually
 from kvmha.operations.vm.snapshot import on_node as node
-from kvmha.stack.vms import freezes, vm_power
+from kvmha.stack import vm_power
+from kvmha.stack.vms.libvirt import freezes
 from lab import linux_guest
 from tests.long import job_steps
 from tests.support.real import agent_guest

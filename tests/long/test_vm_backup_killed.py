@@ -166,8 +166,10 @@ def test_maintenance_cleans_up_after_a_killed_backup(vm, monkeypatch):
     before = vm.verify() or [vm.back_up().name]
     back_up_and_die(vm, "export begun")
     assert "a job" in vm.leftovers()
-    monkeypatch.setattr("kvmha.stack.vms.backup_state._folders", lambda _: [("journal", vm.files)])
-    monkeypatch.setattr("kvmha.stack.vms.tasks.tasks._LEAVING", vm.folder / "paused")
+    monkeypatch.setattr(
+        "kvmha.stack.vm_backup.backup_state._folders", lambda _: [("journal", vm.files)]
+    )
+    monkeypatch.setattr("kvmha.stack.vms.files.tasks.tasks._LEAVING", vm.folder / "paused")
     vacate(vm.here, "for a maintenance")
     assert vm.leftovers() == [".partial"]
     (vm.folder / "paused").unlink()

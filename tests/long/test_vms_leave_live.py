@@ -5,9 +5,7 @@ from __future__ import annotations
 from kvmha.core.allowance import Allowance
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load, load_part
-from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources import system_removal as removal
+from kvmha.stack.resources import apply, desired, removal
 from tests.support.real.cluster_of_one import Inside, started
 
 # A stop ends only when both have begun, and the user was told so.
@@ -48,7 +46,7 @@ def test_they_stop_side_by_side_in_their_own_time_and_are_then_forgotten(example
     spec = load(example("three_node") | {"vms": vms, "validate": {}})
     with started(first=AGENT) as pid:
         node, running = Inside(pid), desired.of_words(cib, unmanaged="keep")
-        resources_system.apply(node, running)
+        apply.apply(node, running)
         pacemaker.settle(node, 60)
         allow = Allowance.from_pillar("resource_restart")
         todo = removal.plan_vm(node, spec, spec.former_vms[0], running, allow)

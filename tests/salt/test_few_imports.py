@@ -65,13 +65,13 @@ def acting_stand_in(here: NodeContext) -> str:
 
 def test_only_a_look_with_the_masters_digest_skips_the_rules(modules, monkeypatch):
     for name, step in (("peek", looking_stand_in), ("poke", acting_stand_in)):
-        monkeypatch.setattr(f"kvmha.stack.pillar.system_salt.{name}", step, raising=False)
+        monkeypatch.setattr(f"kvmha.stack.pillar.renewal.{name}", step, raising=False)
     data = document(1)
     data["nodes"][1]["id"] = 1
     salt = modules("ha-host1", {"kvmha": data}, test=False)
     look, act = salt["kvmha_job.look"], salt["kvmha_job.act"]
-    assert look("stack.pillar.system_salt.peek", spec=digest(data))["result"] == "ha-host1"
+    assert look("stack.pillar.renewal.peek", spec=digest(data))["result"] == "ha-host1"
     with pytest.raises(CommandExecutionError, match=r"nodes\[1\]\.id"):
-        look("stack.pillar.system_salt.peek")
+        look("stack.pillar.renewal.peek")
     with pytest.raises(CommandExecutionError, match=r"nodes\[1\]\.id"):
-        act("stack.pillar.system_salt.poke", spec=digest(data), confirm="alpha")
+        act("stack.pillar.renewal.poke", spec=digest(data), confirm="alpha")

@@ -21,7 +21,7 @@ from kvmha.stack import node_calls
 from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.pillar.acceptance_vm import DISK, NAME
 from kvmha.stack.vm_backup.on_node import Entry, Listing, Outcome
-from kvmha.stack.vms import lock
+from kvmha.stack.vms.files.tasks import lock
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Answer

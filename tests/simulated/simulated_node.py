@@ -43,7 +43,7 @@ from kvmha.stack.pacemaker.cib import document
 from kvmha.stack.pacemaker.transitions import Transition
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.acceptance_vm import NAME as ACCEPTANCE_VM
-from kvmha.stack.resources.system_standby import without_node
+from kvmha.stack.resources.standby import without_node
 from kvmha.stack.services import desired_restarts
 from kvmha.stack.stages.steps import Step
 from tests.simulated import cib_tools

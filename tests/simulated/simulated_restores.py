@@ -7,9 +7,9 @@ from typing import Any
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.operations.vm.restore.on_node import Preview
+from kvmha.stack import vm_power
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vm_backup.format_records import Attempt
-from kvmha.stack.vms import vm_power
 from tests.simulated.simulated_node import Node
 
 _BACKUP = "20261227T010000Z"

@@ -11,7 +11,7 @@ from kvmha.observing.facts.aspects import Tasks
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.stack.migration.offers import Offer
 from kvmha.stack.vm_backup.on_node import Outcome
-from kvmha.stack.vms.tasks.record import BACKUP, GIVING_WAY, Record
+from kvmha.stack.vms.files.tasks.record import BACKUP, GIVING_WAY, Record
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Answer, Node
 

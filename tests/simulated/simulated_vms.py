@@ -25,7 +25,7 @@ from kvmha.stack.stages import node_steps
 from kvmha.stack.stages.steps import Kind
 from kvmha.stack.vms.domain.desired import find
 from kvmha.stack.vms.domain.needs import Needs
-from kvmha.stack.vms.names import Rename
+from kvmha.stack.vms.files.names import Rename
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation, files_of, status_of
 from tests.simulated.simulated_node import NOTHING, Answer, Node, state_result

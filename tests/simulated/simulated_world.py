@@ -36,7 +36,7 @@ from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.migration import on_node as migration
 from kvmha.stack.pillar.document import digest as digest_of
 from kvmha.stack.pillar.document import own_document
-from kvmha.stack.vms import lock
+from kvmha.stack.vms.files.tasks import lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
 from tests.simulated.simulated_acceptance import NodeWithAcceptance

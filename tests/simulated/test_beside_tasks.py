@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.operations.vm.tasks.on_master import text
-from kvmha.stack.vms.tasks.record import BACKUP, IMPORT, PROOF, RESTORE
+from kvmha.stack.vms.files.tasks.record import BACKUP, IMPORT, PROOF, RESTORE
 from tests.simulated.simulated_world import Minion
 
 
@@ -60,7 +60,7 @@ def test_a_stop_of_the_cluster_cancels_all_tasks(site):
 
 def test_the_job_of_a_backup_does_not_refuse_a_move(site, monkeypatch):
     site.cluster.hosts["ha-host3"].tasks["db1"] = BACKUP
-    monkeypatch.setattr("kvmha.stack.vms.lock.holder", lambda _: "a backup on ha-host3")
+    monkeypatch.setattr("kvmha.stack.vms.files.tasks.lock.holder", lambda _: "a backup on ha-host3")
     for command in ("move_vm db1 to=ha-host1", "restart_vm db1"):
         impact = site.type(f"{command} test=True").answer["impact"]
         assert "db1 is busy with a backup on ha-host3, which is cancelled" in impact
@@ -69,7 +69,9 @@ def test_the_job_of_a_backup_does_not_refuse_a_move(site, monkeypatch):
 def lock(monkeypatch, vm):
     """Let the real modules find the lock of a restore."""
     jobs = {f"/srv/vmstore/{vm}": "a restore on ha-host3"}
-    monkeypatch.setattr("kvmha.stack.vms.lock.holder", lambda folder: jobs.get(folder, ""))
+    monkeypatch.setattr(
+        "kvmha.stack.vms.files.tasks.lock.holder", lambda folder: jobs.get(folder, "")
+    )
 
 
 @pytest.mark.parametrize("is_new", [True, False])

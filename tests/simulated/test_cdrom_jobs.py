@@ -14,11 +14,11 @@ from kvmha.stack.handlers import waiting_vms
 from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import PLANNED
-from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.actions import cdrom_boot
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain.desired import complete
-from kvmha.stack.vms.install.desired import task_changes
-from kvmha.stack.vms.snapshots.machine import Machine
-from kvmha.stack.vms.tasks.record import INSTALLATION, INTERRUPTED, Record
+from kvmha.stack.vms.domain.desired_installer import task_changes
+from kvmha.stack.vms.files.tasks.record import INSTALLATION, INTERRUPTED, Record
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import files_of
 from tests.simulated.simulated_clones import NodeWithClones

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import yaml
 
-from kvmha.stack.vms.tasks.record import CLONE, INTERRUPTED, Record
+from kvmha.stack.vms.files.tasks.record import CLONE, INTERRUPTED, Record
 from tests.simulated.simulated_clones import NodeWithClones
 
 

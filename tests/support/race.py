@@ -13,8 +13,8 @@ from lxml import etree
 
 from kvmha.core.runner import Runner
 from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 
 WRITER = "race-written"
 CLEANING = [

@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import Any
 
-from kvmha.stack.resources.agents.system_install import FOLDER
+from kvmha.stack.resources.agent_install import FOLDER
 from tests.sweep.machine import ALL_PROGRAMS, Answer, Call, Fault, Machine, Slow
 from tests.sweep.namespaces import write
 from tests.sweep.standin_libvirt import StandinLibvirt

@@ -101,6 +101,6 @@ def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion:
 
 def with_file(opts: Mapping[str, Any], line: str) -> str:
     """Return ``line``; where it is about a pillar file that Salt cannot read, with its path."""
-    from kvmha.stack.pillar.system_files import unread  # noqa: PLC0415 - ADR 80
+    from kvmha.stack.pillar.pillar_files import unread  # noqa: PLC0415 - ADR 80
 
     return unread(line, opts["pillar_roots"])

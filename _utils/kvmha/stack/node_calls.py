@@ -73,7 +73,7 @@ class Minion:
         except KvmhaError:
             if not (self.digest and self.opts.get("master_uri")):
                 raise
-        from kvmha.stack.pillar.system_salt import renew  # noqa: PLC0415
+        from kvmha.stack.pillar.renewal import renew  # noqa: PLC0415
 
         self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
         renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
@@ -195,7 +195,7 @@ def answer(
 
 def _act(minion: Minion, action: Callable[[], object]) -> object:
     """Run ``action``. Notify of a failed task, since the command may be gone by then."""
-    from kvmha.stack.vms.tasks import record, tasks  # noqa: PLC0415
+    from kvmha.stack.vms.files.tasks import record, tasks  # noqa: PLC0415
 
     def notify(task: record.Record) -> None:
         from kvmha.stack.notifications.outbox import post  # noqa: PLC0415

@@ -19,9 +19,9 @@ from kvmha.stack.vm_backup.on_node import clean_up
 from kvmha.stack.vm_backup.schedule import Run
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.take.turn import hosts_of
-from kvmha.stack.vms.lock import holder, vm_lock
-from kvmha.stack.vms.tasks.record import DONE, RUNNING
-from kvmha.stack.vms.tasks.tasks import latest
+from kvmha.stack.vms.files.tasks.lock import holder, vm_lock
+from kvmha.stack.vms.files.tasks.record import DONE, RUNNING
+from kvmha.stack.vms.files.tasks.tasks import latest
 
 # After a task that has left no attempt in the history. A proof may have read for hours by then.
 _REST_SECONDS = {BACKUP: 900, PROOF: 6 * 3600}

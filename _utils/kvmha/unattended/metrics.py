@@ -32,10 +32,10 @@ from kvmha.stack.resources import desired as resources_desired
 from kvmha.stack.services.restarts import outstanding
 from kvmha.stack.storage import health as storage
 from kvmha.stack.storage import marks
-from kvmha.stack.vms import backup_state
-from kvmha.stack.vms.libvirt import migration_default
+from kvmha.stack.vm_backup import backup_state
+from kvmha.stack.vms.actions.usage import usage
+from kvmha.stack.vms.domain import migration_default
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
-from kvmha.stack.vms.usage import usage
 
 DISK_SECONDS = 15.0  # half of the shortest time that systemd gives the service
 

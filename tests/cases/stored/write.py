@@ -35,7 +35,7 @@ from kvmha.operations.vm.importing import on_node as importing
 from kvmha.operations.vm.migration import on_master as migration
 from kvmha.operations.vm.restore import survey as restore
 from kvmha.stack.disks import blockdev
-from kvmha.stack.fencing.failover_result import FailoverResult, fingerprint
+from kvmha.stack.history.failover_result import FailoverResult, fingerprint
 from kvmha.stack.host.platforms import DEBIAN
 from kvmha.stack.monitoring import desired as monitoring
 from kvmha.stack.notifications import desired as notifications
@@ -47,15 +47,15 @@ from kvmha.stack.vm_backup import desired as backup_timer
 from kvmha.stack.vm_backup import format_records as backup_records
 from kvmha.stack.vm_backup.store import store as vm_backups
 from kvmha.stack.vm_backup.take import changes
-from kvmha.stack.vms import folders, moves, names, vm_disks
+from kvmha.stack.vms.actions import moves
+from kvmha.stack.vms.actions.definition import offers
+from kvmha.stack.vms.actions.usage import usage
+from kvmha.stack.vms.actions.usage.readings import Counters, Reading, Readings
 from kvmha.stack.vms.domain import desired as domain
-from kvmha.stack.vms.domain import system_offers
 from kvmha.stack.vms.domain.format import render
-from kvmha.stack.vms.snapshots import catalogues
-from kvmha.stack.vms.snapshots.format_catalogue import Catalogue, Saved
-from kvmha.stack.vms.tasks.record import Record as TaskRecord
-from kvmha.stack.vms.usage import usage
-from kvmha.stack.vms.usage.readings import Counters, Reading, Readings
+from kvmha.stack.vms.files import catalogues, folders, names, vm_disks
+from kvmha.stack.vms.files.format_catalogue import Catalogue, Saved
+from kvmha.stack.vms.files.tasks.record import Record as TaskRecord
 from kvmha.unattended.watcher import watcher
 from tests.support.drill_records import interrupted
 
@@ -160,10 +160,10 @@ def of_the_storage(samples):
     marks._proofs = lambda *_: {"web1": "failover-web1.json"}
     marks.write_proof(spec, "web1", vars(proof))
 
-    system_offers.ask = lambda *_: system_offers.Offer(["pc-q35-7.2"], {"kvm": ["Westmere"]})
-    system_offers.host.type_at = lambda _: "ocfs2"
-    system_offers.answers.require = lambda *_: None
-    system_offers.record(None, spec, "ha-host1")
+    offers.ask = lambda *_: offers.Offer(["pc-q35-7.2"], {"kvm": ["Westmere"]})
+    offers.host.type_at = lambda _: "ocfs2"
+    offers.answers.require = lambda *_: None
+    offers.record(None, spec, "ha-host1")
 
     name, saved = "20261223T042640Z", backup_records.SavedDisk("vda", 1 << 30, "raw")
     vm_backups.record_attempt(spec, vm, backup_records.BACKUP, backup_records.Attempt(TIME, name))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.core.runner import Runner
-from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.resources.agent_install import install
 from lab import chroot
 from tests.support.real import mounts
 from tests.support.real.mounts import DISK, MOUNT, RENAME, VANISH

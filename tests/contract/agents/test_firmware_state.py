@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from kvmha.stack.vms.firmware.desired_xml import STORES, TPMS
+from kvmha.stack.vms.domain.desired_firmware import STORES, TPMS
 from tests.support.real import disks, firmware_hosts
 from tests.support.real.firmware_hosts import VIRSH, until
 

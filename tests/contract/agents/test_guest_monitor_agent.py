@@ -13,8 +13,7 @@ import pytest
 from kvmha.model.cluster import monitor_path, xml_path
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms
-from kvmha.stack.vms import desired_monitor
-from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import desired, desired_monitor
 from lab import guest
 from tests.contract.stack.vms.libvirt.test_client import private_libvirtd, virsh
 from tests.support.real.libvirtd import as_system

@@ -15,7 +15,8 @@ import pytest
 
 from kvmha.core.wait import eventually
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import desired_monitor, stalls
+from kvmha.stack.vms.domain import desired_monitor
+from kvmha.stack.vms.files import stalls
 from tests.support.real.libvirtd import as_system
 
 PATIENT = "10min"  # longer than a test waits for the program

@@ -22,8 +22,9 @@ from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms
 from kvmha.stack.resources.agents import virtual_domain
-from kvmha.stack.vms import desired_monitor, paused, stalls
-from kvmha.stack.vms.domain import desired
+from kvmha.stack.vms.domain import desired, desired_monitor
+from kvmha.stack.vms.files import stalls
+from kvmha.stack.vms.libvirt import paused
 from lab import shell
 from lab.guest_client import Guest
 from tests.support.real import agent_guest, libvirtd

@@ -9,13 +9,13 @@ import pytest
 
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.operations.vm.move import on_node as vm_move
+from kvmha.stack import vm_power
 from kvmha.stack.notifications.events import Memory
 from kvmha.stack.notifications.look import Look
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import history
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources.transition.outcome import MigrationFailed
-from kvmha.stack.vms import vm_power
 from tests.conftest import slow
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401

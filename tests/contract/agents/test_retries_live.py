@@ -10,7 +10,7 @@ import pytest
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import retries
 from kvmha.stack.resources.agents.retry import AGENT
-from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.resources.retry_status import status_and_limits
 from tests.support.real.cluster_of_three import HOSTS, until
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 

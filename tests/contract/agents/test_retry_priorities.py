@@ -13,7 +13,7 @@ from kvmha.core import files
 from kvmha.core.xml_text import text_of
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources.agents.retry import SCRIPT
-from tests.contract.stack.resources.test_system_room import Site, vm
+from tests.contract.stack.resources.test_room import Site, vm
 from tests.support.small_tmpfs import fill, tmpfs
 
 STANDINS = {"logger": "#!/bin/sh\n", "attrd_updater": '#!/bin/sh\necho "$4"\n'}

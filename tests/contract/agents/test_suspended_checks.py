@@ -8,7 +8,7 @@ import pytest
 from kvmha.core import files
 from kvmha.observing.readers import agents
 from kvmha.operations.vm.checks import on_node as checks
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources.agents.virtual_domain import SCRIPT
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401

@@ -21,13 +21,13 @@ from kvmha.model.vms.monitor import Monitor, SerialProbe
 from kvmha.stack.pacemaker import format_agent
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms
+from kvmha.stack.resources.agent_install import install
 from kvmha.stack.resources.agents import virtual_domain
-from kvmha.stack.resources.agents.system_install import install
 from kvmha.stack.vm_backup.take import format_libvirt
-from kvmha.stack.vms import desired_monitor
+from kvmha.stack.vms.domain import desired_monitor
 from kvmha.stack.vms.domain.desired import Observed, desired_xml
 from kvmha.stack.vms.libvirt.desired_shutdown import ORDER
-from kvmha.stack.vms.processes import guests
+from kvmha.stack.vms.libvirt.processes import guests
 from lab.guest import boot_sector
 from tests.support.real.libvirtd import QEMU_CONF, private
 from tests.support.real.standin_vms import DISPATCH

@@ -17,8 +17,8 @@ from kvmha.stack.corosync import format_conf
 from kvmha.stack.corosync.corosync import export_conf
 from kvmha.stack.pillar import load, load_own
 from kvmha.stack.pillar.document import files_beside
-from kvmha.stack.pillar.system_files import findings
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.pillar.pillar_files import findings
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.vms.domain import desired_xml
 from kvmha.stack.vms.domain import format as domain
 from tests.conftest import ROOT

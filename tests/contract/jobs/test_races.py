@@ -13,8 +13,8 @@ from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
 from kvmha.operations.cluster.config_backup import reading, restore
 from kvmha.operations.vm.restart import on_node as vm_restart
-from kvmha.stack.resources import system_standby as standby
-from kvmha.stack.vms import vm_power
+from kvmha.stack import vm_power
+from kvmha.stack.resources import standby
 from tests.support.real.cluster_of_three import PATIENCE, until
 from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 

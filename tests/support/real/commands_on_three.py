@@ -14,9 +14,8 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
 from kvmha.stack.pillar import load, load_part
-from kvmha.stack.resources import desired, retries
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources import apply as resources
+from kvmha.stack.resources import desired, retries, standby
 from tests.support.real.cluster_of_three import VERSIONS, started, until
 
 VMS = ("db1", "ap1")

@@ -19,7 +19,7 @@ from kvmha.operations.vm.importing.desired import Request, Survey
 from kvmha.stack import node_calls
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.domain import system_definition as domains
+from kvmha.stack.vms.actions.definition import definition
 from tests.conftest import ROOT
 from tests.support.real import disks
 
@@ -112,5 +112,5 @@ class Importer:
     def deploy(self, entry: dict[str, Any]) -> Plan:
         """Do what a deployment does to the files of the VM ``entry``."""
         cluster = load(self.pillar | {"vms": [*self.pillar["vms"], entry | {"type": "qemu"}]})
-        minion = domains.Minion("ha-host1", str, str, print, lambda _task: print)
-        return domains.apply(Runner(), minion, cluster, cluster.vms[-1], None, live=False)
+        minion = definition.Minion("ha-host1", str, str, print, lambda _task: print)
+        return definition.apply(Runner(), minion, cluster, cluster.vms[-1], None, live=False)

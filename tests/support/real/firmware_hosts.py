@@ -14,7 +14,7 @@ from pathlib import Path
 from shlex import quote
 
 from kvmha.core.wait import eventually
-from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.resources.agent_install import install
 from tests.support.real import cluster_of_one, disks
 from tests.support.real.libvirtd import NO_CGROUPS
 from tests.support.real.two_libvirts import SMALLEST_XFS

@@ -19,7 +19,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.stack.pillar import load
-from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.resources.agent_install import install
 from kvmha.stack.resources.vms import primitive
 from kvmha.stack.vms.libvirt.desired_migration import identities
 from kvmha.stack.vms.libvirt.migration_setup import Setup

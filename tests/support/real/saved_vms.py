@@ -16,12 +16,12 @@ from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
 from kvmha.stack.vm_backup.format_records import Manifest, SavedDisk
 from kvmha.stack.vm_backup.store import store
-from kvmha.stack.vms import images
+from kvmha.stack.vms.actions.definition import definition
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import system_definition as domain_system
+from kvmha.stack.vms.files import images
 from tests.support.real.disks import run
 
-MINION = domain_system.Minion("ha-host1", str, str, print, lambda _task: print)
+MINION = definition.Minion("ha-host1", str, str, print, lambda _task: print)
 
 
 @dataclass
@@ -43,7 +43,7 @@ class Site:
     def deploy(self, vm: str) -> Plan:
         """Run the step of a deployment that makes the files of a VM."""
         here = self.here
-        return domain_system.apply(here.runner, MINION, here.cluster, here.vm(vm), None, live=False)
+        return definition.apply(here.runner, MINION, here.cluster, here.vm(vm), None, live=False)
 
     def preview(self, vm: str, **options: Any) -> Plan:
         return on_node.preview(self.here, Request(vm, **options)).plan

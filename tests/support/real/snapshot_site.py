@@ -20,6 +20,7 @@ import pytest
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.stack import vm_power
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker.cib.document import EMPTY
@@ -27,15 +28,15 @@ from kvmha.stack.pacemaker.cib.merge import edit
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.actions.snapshots import guest
 from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.files import catalogues
 from kvmha.stack.vms.libvirt import desired as libvirt_desired
 from kvmha.stack.vms.libvirt.blocks import Blocks
-from kvmha.stack.vms.snapshots import catalogues, guest
-from tests.contract.stack.resources.test_system_removal import Reading
-from tests.contract.stack.vms.leases.test_virtlockd import with_leases
+from tests.contract.stack.resources.test_removal import Reading
+from tests.contract.stack.vms.libvirt.test_virtlockd import with_leases
 from tests.support.real.libvirtd import QEMU_CONF
 
 

@@ -58,15 +58,16 @@ from kvmha.stack.pillar.loader import load
 from kvmha.stack.storage import marks
 from kvmha.stack.vm_backup.store import store as vm_backups
 from kvmha.stack.vm_backup.take import changes
-from kvmha.stack.vms import folders, moves, vm_disks
-from kvmha.stack.vms import names as vms_names
+from kvmha.stack.vms.actions import moves
+from kvmha.stack.vms.actions.definition import offers
+from kvmha.stack.vms.actions.usage import usage
 from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain import format as domain_format
-from kvmha.stack.vms.domain import merge, system_offers
-from kvmha.stack.vms.format_image import Image
-from kvmha.stack.vms.snapshots import catalogues
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.usage import usage
+from kvmha.stack.vms.domain import merge
+from kvmha.stack.vms.domain.format_image import Image
+from kvmha.stack.vms.files import catalogues, folders, vm_disks
+from kvmha.stack.vms.files import names as vms_names
+from kvmha.stack.vms.files.tasks import tasks
 from kvmha.unattended.watcher.watcher import Memory
 from tests.conftest import ROOT
 
@@ -178,7 +179,7 @@ FORMATS = {
     "host-ha-host1.json": Format(
         "host-NODE.json",
         ".kvmha/host-ha-host1.json",
-        lambda s: system_offers.gather(Runner(), s.spec, s.vm, "")["ha-host1"],
+        lambda s: offers.gather(Runner(), s.spec, s.vm, "")["ha-host1"],
     ),
     "task.json": Format(
         "../.tasks/VM@KIND.json",
@@ -411,6 +412,10 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
             "operations/cluster/first_pillar/on_node.py",
             "stack/storage/lvm/format_report.py",
         ),
-        *("stack/migration/running.py", "stack/storage/growth/format.py", "stack/vms/images.py"),
-        *("operations/vm/adoption/transfer.py", "stack/vms/guard/guard.py"),
+        *(
+            "stack/migration/running.py",
+            "stack/storage/growth/format.py",
+            "stack/vms/files/images.py",
+        ),
+        *("operations/vm/adoption/transfer.py", "stack/vms/files/guard/guard.py"),
     }

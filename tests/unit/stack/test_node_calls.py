@@ -17,7 +17,7 @@ from kvmha.operations.vm.console.on_node import consoles
 from kvmha.operations.vm.snapshot.on_node import listed
 from kvmha.stack import node_calls
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.vm_power import stop
+from kvmha.stack.vm_power import stop
 
 
 @pytest.fixture
@@ -29,7 +29,7 @@ def test_a_request_names_its_entry_and_arrives(here):
     assert node_calls.request(stop, ("web1",), force=True) == (
         "kvmha_job.act",
         {
-            "name": "stack.vms.vm_power.stop",
+            "name": "stack.vm_power.stop",
             "arguments": {"vms": ["web1"], "force": True},
         },
     )
@@ -41,9 +41,9 @@ def test_a_request_names_its_entry_and_arrives(here):
 @pytest.mark.parametrize(
     "name",
     [
-        "stack.vms.vm_power.stop",  # it acts
-        "stack.vms.vm_power.cut_power",  # it is not marked
-        "stack.vms.vm_power.pacemaker",
+        "stack.vm_power.stop",  # it acts
+        "stack.vm_power.cut_power",  # it is not marked
+        "stack.vm_power.pacemaker",
         "operations.nothing.on_node.stop",
         "core.files.read",
         "",
@@ -57,7 +57,7 @@ def test_look_reaches_only_what_is_marked_as_looking(here, name):
 @pytest.mark.parametrize("arguments", [{}, {"vms": "web1"}, {"vms": [1]}, {"vms": [], "more": 1}])
 def test_arguments_of_another_shape_are_refused(here, arguments):
     with pytest.raises(KvmhaError, match="invalid arguments"):
-        node_calls.answer(here, "act", "stack.vms.vm_power.stop", arguments)
+        node_calls.answer(here, "act", "stack.vm_power.stop", arguments)
 
 
 @pytest.mark.parametrize("response", [{}, {"result": []}, {"result": {"output": "text"}}])
@@ -86,4 +86,4 @@ def test_none_is_neither_a_fact_nor_unknown():
 
 def test_an_argument_cannot_be_an_option_of_a_program(here):
     with pytest.raises(KvmhaError, match="begins with a hyphen"):
-        node_calls.answer(here, "act", "stack.vms.vm_power.stop", {"vms": ["--all"]})
+        node_calls.answer(here, "act", "stack.vm_power.stop", {"vms": ["--all"]})

@@ -18,8 +18,8 @@ from kvmha.stack.pacemaker.cib.room import Room
 from kvmha.stack.pacemaker.transitions import Transition
 from kvmha.stack.storage.format_health import Paths, Unreachable
 from kvmha.stack.vm_backup.format_records import History
-from kvmha.stack.vms.snapshots.format_catalogue import Usage
-from kvmha.stack.vms.usage.readings import VmUsage
+from kvmha.stack.vms.actions.usage.readings import VmUsage
+from kvmha.stack.vms.files.format_catalogue import Usage
 
 T = TypeVar("T")
 NOT_ASKED = Unknown("it was not asked for")

@@ -7,7 +7,7 @@ from dataclasses import field
 
 from kvmha.core.immutable import immutable
 from kvmha.stack.history.entry import Entry
-from kvmha.stack.vms.usage.readings import VmUsage
+from kvmha.stack.vms.actions.usage.readings import VmUsage
 
 EVENTS = 20  # on the page
 

@@ -21,7 +21,7 @@ from kvmha.stack.corosync.quorum import Partition
 from kvmha.stack.pacemaker.cib.marks import REASONS, STOPPED
 from kvmha.stack.pacemaker.transitions import Transition
 from kvmha.stack.vm_backup.format_records import History
-from kvmha.stack.vms.tasks.record import is_blocking, is_installation
+from kvmha.stack.vms.files.tasks.record import is_blocking, is_installation
 
 F = TypeVar("F")
 HALTED = ("paused", "pmsuspended")  # states of libvirt's

@@ -38,7 +38,7 @@ from kvmha.observing.problems import (
 )
 from kvmha.observing.problems.status import Status, combined
 from kvmha.stack.corosync.warnings import single_link
-from kvmha.stack.fencing import failover_result
+from kvmha.stack.history import failover_result
 
 
 @immutable

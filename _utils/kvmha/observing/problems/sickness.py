@@ -15,7 +15,7 @@ from kvmha.observing.problems.checks import needs_of, problems
 from kvmha.observing.problems.guests import GUEST_CHECK_FAILED
 from kvmha.observing.problems.status import combined
 from kvmha.stack.resources.retries import GIVEN_UP
-from kvmha.stack.vms.tasks.record import busy, is_blocking
+from kvmha.stack.vms.files.tasks.record import busy, is_blocking
 
 _CHECKS = ("vms", "resources")
 NEEDS = needs_of(_CHECKS)

@@ -14,9 +14,9 @@ from kvmha.observing.problems import capacity, pinned
 from kvmha.observing.problems.status import Place, Status
 from kvmha.stack.pillar import acceptance_vm
 from kvmha.stack.resources.retries import ACTION_FAILED, FAILED_BEFORE, GIVEN_UP, KEPT_OFF
+from kvmha.stack.vms.actions.snapshots import listing
 from kvmha.stack.vms.domain.disk_differences import BEFORE_RESTART
-from kvmha.stack.vms.snapshots import listing
-from kvmha.stack.vms.tasks.record import DISK_MOVE
+from kvmha.stack.vms.files.tasks.record import DISK_MOVE
 
 NOT_DEPLOYED = "NOT_DEPLOYED"
 

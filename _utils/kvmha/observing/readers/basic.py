@@ -24,11 +24,11 @@ from kvmha.stack.node_calls import at_work
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.live_cib import query
-from kvmha.stack.resources.system_retries import status_and_limits
-from kvmha.stack.vms import failing_guests
+from kvmha.stack.resources.retry_status import status_and_limits
+from kvmha.stack.vms.actions.usage.usage import cpu_time, measure
+from kvmha.stack.vms.files import failing_guests
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.paused import by_io_error, io_causes
-from kvmha.stack.vms.usage.usage import cpu_time, measure
+from kvmha.stack.vms.libvirt.paused import by_io_error, io_causes
 
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
 

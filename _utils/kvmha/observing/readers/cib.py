@@ -21,7 +21,7 @@ from kvmha.stack.pacemaker.cib.history import suspended_checks
 from kvmha.stack.pacemaker.cib.marks import STOPPED
 from kvmha.stack.pacemaker.live_cib import query, require_cib
 from kvmha.stack.pacemaker.transitions import Transition, of_simulation
-from kvmha.stack.resources.system_room import ordinary_memory
+from kvmha.stack.resources.room import ordinary_memory
 from kvmha.stack.resources.transition import simulation
 
 

@@ -20,8 +20,8 @@ from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.notifications import node_history
 from kvmha.stack.storage import answers
 from kvmha.stack.storage.lvm import lvm
-from kvmha.stack.vms.tasks.child import in_child
-from kvmha.stack.vms.usage import usage
+from kvmha.stack.vms.actions.usage import usage
+from kvmha.stack.vms.files.tasks.child import in_child
 
 _MONTH = 31 * 86_400
 

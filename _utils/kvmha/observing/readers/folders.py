@@ -7,11 +7,11 @@ from functools import partial
 from kvmha.observing.facts.aspects import Adoption, Failovers, Filesystems, Tasks, VmBackups
 from kvmha.observing.readers.look import Look
 from kvmha.stack.host import host
-from kvmha.stack.resources.system_domains import adopted
+from kvmha.stack.resources.domain_names import adopted
 from kvmha.stack.storage import health as storage_health
 from kvmha.stack.storage import marks
-from kvmha.stack.vms import backup_state
-from kvmha.stack.vms.processes import guests
+from kvmha.stack.vm_backup import backup_state
+from kvmha.stack.vms.libvirt.processes import guests
 
 
 def filesystems(look: Look) -> Filesystems:

@@ -19,8 +19,8 @@ from kvmha.stack.host import host, kernel
 from kvmha.stack.storage.iscsi import iscsi
 from kvmha.stack.storage.lockspaces import locks_over
 from kvmha.stack.storage.multipath.paths import single_paths
-from kvmha.stack.vms import processes as vm_processes
 from kvmha.stack.vms.libvirt import configuration
+from kvmha.stack.vms.libvirt import processes as vm_processes
 from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, accepts_leases, uses_virtlockd
 
 _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain while it runs

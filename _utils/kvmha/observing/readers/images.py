@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvmha.observing.facts.aspects import Catalogues, Moves
 from kvmha.observing.readers.look import Look
-from kvmha.stack.vms import moves as vms_moves
-from kvmha.stack.vms.snapshots import catalogues as snapshots_catalogues
+from kvmha.stack.vms.actions import moves as vms_moves
+from kvmha.stack.vms.files import catalogues as files_catalogues
 
 
 def moves(look: Look) -> Moves:
@@ -15,4 +15,4 @@ def moves(look: Look) -> Moves:
 
 def catalogues(look: Look) -> Catalogues:
     """Read the catalogues of snapshots."""
-    return Catalogues(snapshots_catalogues.usages(look.spec))
+    return Catalogues(files_catalogues.usages(look.spec))

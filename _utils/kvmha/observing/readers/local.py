@@ -13,7 +13,7 @@ from kvmha.stack.fencing import watchdog as fencing_watchdog
 from kvmha.stack.host import uplinks
 from kvmha.stack.storage import answers, lockspaces
 from kvmha.stack.storage import health as storage_health
-from kvmha.stack.vms.processes import guest_processes
+from kvmha.stack.vms.libvirt.processes import guest_processes
 
 
 def qemu(_look: Look) -> Qemu:

@@ -16,13 +16,13 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.observing.views.format_prometheus import Metric, Sample
 from kvmha.observing.views.usage_metrics import usage_metrics
-from kvmha.stack.fencing import failover_result
+from kvmha.stack.history import failover_result
 from kvmha.stack.notifications.format_message import Delay
 from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
 from kvmha.stack.storage.format_health import Paths, Unreachable
 from kvmha.stack.vm_backup import schedule
 from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, History
-from kvmha.stack.vms.usage.readings import VmUsage
+from kvmha.stack.vms.actions.usage.readings import VmUsage
 
 _PHASES = ("seconds", "detection", "fencing", "start")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 
 from kvmha.observing.views.format_prometheus import Metric, Sample
-from kvmha.stack.vms.usage.readings import VmUsage
+from kvmha.stack.vms.actions.usage.readings import VmUsage
 
 
 def usage_metrics(usage: Mapping[str, VmUsage]) -> Iterator[Metric]:

@@ -13,7 +13,7 @@ from kvmha.core.printable import counted
 from kvmha.core.serialize import from_dict
 from kvmha.operations.deployment import cluster_plan, outline, preview
 from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
-from kvmha.stack.fencing.failover_result import FailoverResult
+from kvmha.stack.history.failover_result import FailoverResult
 
 # States whose ID would read as the opposite of their failure.
 _PLANNING = ("kvmha.spec_valid", "kvmha.planned")

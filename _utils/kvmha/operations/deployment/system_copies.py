@@ -22,7 +22,7 @@ from kvmha.operations.vm.relocation import plan as relocation_plan
 from kvmha.stack.host.homes import housed
 from kvmha.stack.node_calls import NodeContext, lasts
 from kvmha.stack.pillar import allowance
-from kvmha.stack.vms import running_disks
+from kvmha.stack.vms.actions import running_disks
 from kvmha.stack.vms.libvirt.blocks import Blocks
 
 

@@ -22,7 +22,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests, sickness
 from kvmha.operations.deployment.system_failover_node import fence_and_measure, keep_result
 from kvmha.operations.vm.migration.starts import failing_failovers
-from kvmha.stack.fencing import failover_result
+from kvmha.stack.history import failover_result
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -7,7 +7,8 @@ from kvmha.core.names import vm_resource
 from kvmha.core.serialize import to_dict
 from kvmha.operations.deployment import failover
 from kvmha.stack.corosync import corosync
-from kvmha.stack.fencing import failover_result, fencer
+from kvmha.stack.fencing import fencer
+from kvmha.stack.history import failover_result
 from kvmha.stack.node_calls import NodeContext, acts
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import retries

@@ -15,14 +15,13 @@ from kvmha.model.vms import Vm
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.deployment.cluster_plan import Line
 from kvmha.operations.deployment.decisions import decisions
-from kvmha.stack import handlers
-from kvmha.stack.fencing.failover_result import vm_to_prove
+from kvmha.stack import handlers, vm_power
 from kvmha.stack.handlers import StepContext
 from kvmha.stack.handlers.document_cib import of_one_vm
+from kvmha.stack.history.failover_result import vm_to_prove
 from kvmha.stack.node_calls import NodeContext, lasts
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.vms import vm_power
-from kvmha.stack.vms.install.desired import task_changes
+from kvmha.stack.resources import apply as resources
+from kvmha.stack.vms.domain.desired_installer import task_changes
 
 
 def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Vm]:

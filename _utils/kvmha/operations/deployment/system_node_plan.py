@@ -44,10 +44,11 @@ from kvmha.stack.stages.steps import Kind, Step
 from kvmha.stack.storage import platform as storage_platform
 from kvmha.stack.storage.growth import layers as growth_layers
 from kvmha.stack.storage.multipath import paths
-from kvmha.stack.vms import leftovers, pending_adoption
-from kvmha.stack.vms.domain import system_offers, system_vlans
+from kvmha.stack.vms.actions import leftovers
+from kvmha.stack.vms.actions.definition import offers, vlans
+from kvmha.stack.vms.actions.definition.definition import not_done
 from kvmha.stack.vms.domain.desired import find
-from kvmha.stack.vms.domain.system_definition import not_done
+from kvmha.stack.vms.files import pending_adoption
 from kvmha.stack.vms.libvirt import security_drivers
 
 _WRITTEN = ("/etc", "/etc/corosync", "/var/lib", "/var/lib/pacemaker", "/var/cache", "/tmp")
@@ -70,7 +71,7 @@ def report(
     only: Collection[str] | None = None,
 ) -> tuple[ClusterSpec, dict[str, Any]]:
     """Read the pillar again; return its cluster, and the result of ``kvmha_observe.plan``."""
-    from kvmha.stack.pillar.system_salt import renew  # noqa: PLC0415 - ADR 80
+    from kvmha.stack.pillar.renewal import renew  # noqa: PLC0415 - ADR 80
 
     pillar = cast(MutableMapping[str, Any], minion.pillar)
     if only is None or HAS_KEY in only:  # a run that changes only VMs adds no keys to the pillar
@@ -142,7 +143,7 @@ def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
     has_new = (
         crm and crm.running and any(vm.resource not in crm.resources for vm in here.cluster.vms)
     )
-    return bool(has_new) and system_offers.is_recorded(here.runner, here.cluster, here.node)
+    return bool(has_new) and offers.is_recorded(here.runner, here.cluster, here.node)
 
 
 def _cluster_wide(here: NodeContext) -> dict[str, Any]:
@@ -180,7 +181,7 @@ def host_facts(
     """Return the facts of this host on which a cluster depends, without looking into disks."""
     lacking = unavailable(platform, cluster, storage_platform.tolerated(platform, cluster))
     over_links = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
-    untagged = system_vlans.problems(runner, cluster, cluster.vms, minion)
+    untagged = vlans.problems(runner, cluster, cluster.vms, minion)
     return {
         "platform": platform.name,
         "corosync": corosync.version(runner) or platform.corosync,

@@ -62,7 +62,7 @@ from kvmha.stack.pillar import allowance
 from kvmha.stack.services.desired_restarts import node_of
 from kvmha.stack.stages.node_steps import MEMORY, RESTART
 from kvmha.stack.stages.steps import Kind, NodeSls, Step
-from kvmha.stack.vms.tasks.record import under_tasks
+from kvmha.stack.vms.files.tasks.record import under_tasks
 
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
 _MASTER = "master"  # the owner of the master's changes

@@ -33,7 +33,7 @@ from kvmha.operations.drills.system_salt import OverSalt, for_all
 from kvmha.operations.vm.migration.moves import NO_LABEL, restarting_vms
 from kvmha.stack.migration.offers import Question
 from kvmha.stack.migration.on_node import offer
-from kvmha.stack.vms.libvirt.migration_default import needs_label
+from kvmha.stack.vms.domain.migration_default import needs_label
 
 _WATCHED = LOCAL | {Aspect.FILESYSTEMS, Aspect.SERIAL, Aspect.SBD_DISKS}
 

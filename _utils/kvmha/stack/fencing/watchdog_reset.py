@@ -14,7 +14,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.fencing import desired_watchdog, watchdog
 from kvmha.stack.fencing.sbd import up
 from kvmha.stack.host import host, services
-from kvmha.stack.vms import processes as vm_processes
+from kvmha.stack.vms.libvirt import processes as vm_processes
 
 _SERVICES = ("corosync", "pacemaker", "sbd")
 

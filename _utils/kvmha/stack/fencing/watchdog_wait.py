@@ -12,8 +12,8 @@ from kvmha.model.cib.parts import NvSet
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.watchdog_wait import NAME, seconds
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
 
 # What Pacemaker starts with. cibadmin writes it with its checksum, and as Pacemaker's own user.
 STOPPED = "var/lib/pacemaker/cib/cib.xml"

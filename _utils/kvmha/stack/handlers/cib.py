@@ -22,8 +22,8 @@ from kvmha.stack.handlers.cluster_cib import of_cluster
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pillar import allowance, load
-from kvmha.stack.resources import system_apply, system_removal
-from kvmha.stack.resources.agents import system_switch
+from kvmha.stack.resources import agent_switch, removal
+from kvmha.stack.resources import apply as resources_apply
 
 
 @immutable
@@ -46,12 +46,12 @@ class Cib(Handler):
         desired = replace(desired, shorten_wait=True) if self.shorten_wait else desired
         has_vms = self.part == "vms" and not is_export
         losses = self.losses and has_vms and load(here.document).placement.counts
-        todo = system_apply.plan(here.runner, desired, self.cib_file, losses=losses)
+        todo = resources_apply.plan(here.runner, desired, self.cib_file, losses=losses)
         is_live = has_vms and not self.cib_file
         if todo and is_live and (busy := waiting_vms.new_and_busy(here.cluster, todo)):
             rest = document_cib.without(minion.pillar, minion.grains, here.cluster, busy)
             rest = replace(rest, shorten_wait=self.shorten_wait)
-            todo = system_apply.plan(here.runner, rest, losses=losses)
+            todo = resources_apply.plan(here.runner, rest, losses=losses)
         if self.part == "fencing" and not is_export:
             return todo.noted(*timeouts.cluster_notes(load(here.document)))
         return todo
@@ -70,8 +70,8 @@ class Cib(Handler):
         allowed = Allowance.from_pillar(allow) | allowance(minion.pillar)
         desired, waiting = self._writable()
         desired = replace(desired, shorten_wait=self.shorten_wait)
-        switch = partial(system_switch.apply, runner, desired, minion.tell)
-        done, left = system_apply.apply(
+        switch = partial(agent_switch.apply, runner, desired, minion.tell)
+        done, left = resources_apply.apply(
             runner,
             desired,
             expect,
@@ -119,26 +119,26 @@ class AbsentVm(Handler):
         todo.plan.refuse_stale(expect)
         if not todo.plan:
             return todo.plan
-        return system_removal.remove_vms(self.here.runner, todo, self.here.minion.tell)
+        return removal.remove_vms(self.here.runner, todo, self.here.minion.tell)
 
-    def _removal(self) -> system_removal.Removal:
+    def _removal(self) -> removal.Removal:
         """A deployment has shown the removal of all absent VMs, so its first step removes all."""
         cluster, minion = self.here.cluster, self.here.minion
-        former = system_removal.former(cluster, self.vm)
+        former = removal.former(cluster, self.vm)
         others = allowance(minion.pillar) if self.here.deployment else None
         desired = of_cluster(minion.pillar, minion.grains, cluster, "vms")
-        return system_removal.plan_vm(self.here.runner, cluster, former, desired, others)
+        return removal.plan_vm(self.here.runner, cluster, former, desired, others)
 
 
 def unmanaged(here: StepContext) -> list[str]:
     """Return the addresses of the CIB's objects that are kept although the pillar lacks them."""
-    return list(system_apply.unmanaged(here.runner, _desired(here, "vms")))
+    return list(resources_apply.unmanaged(here.runner, _desired(here, "vms")))
 
 
 def marks(here: StepContext, cib_file: str | None = None) -> list[dict[str, Any]]:
     """Return the operators' overrides that are not in the pillar."""
     desired = _desired(here, "vms") if here.document else None
-    return system_apply.marks(here.runner, desired, cib_file)
+    return resources_apply.marks(here.runner, desired, cib_file)
 
 
 def _desired(here: StepContext, part: str) -> DesiredCib:

@@ -15,7 +15,7 @@ from kvmha.stack.pacemaker.cib import masking
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pillar.document import secrets_of
 from kvmha.stack.resources import desired
-from kvmha.stack.resources.system_agent_types import Typed
+from kvmha.stack.resources.agent_types import Typed
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
 _Data = Mapping[str, Any]

@@ -12,10 +12,10 @@ from kvmha.core.plan import Plan
 from kvmha.core.secrets import REFERENCE
 from kvmha.stack.handlers import Handler, downloads, logged
 from kvmha.stack.pillar.document import secret_of
-from kvmha.stack.vms.domain import system_contents, system_definition, system_live
+from kvmha.stack.vms.actions.definition import contents, definition, live_changes
+from kvmha.stack.vms.actions.running_disks import any_runs
 from kvmha.stack.vms.domain.desired import find
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.running_disks import any_runs
 
 _INTERVAL = 5.0  # seconds between progress lines; an event costs a tenth of one
 
@@ -30,21 +30,21 @@ class Domain(Handler):
     def plan(self) -> Plan:
         cluster = self.here.for_libvirt
         vm, sources = find(cluster, self.vm), self._sources()
-        return system_definition.plan(self.here.runner, sources, cluster, vm, live=self.live)
+        return definition.plan(self.here.runner, sources, cluster, vm, live=self.live)
 
     def apply(self, expect: str | None) -> Plan:
         runner, minion, cluster = self.here.runner, self.here.minion, self.here.for_libvirt
         vm = find(cluster, self.vm)
         with closing(downloads.Downloads(minion.salt, minion.opts, vm.name)) as images:
             sources = self._sources(images.fetch)
-            done = system_definition.apply(runner, sources, cluster, vm, expect, live=self.live)
+            done = definition.apply(runner, sources, cluster, vm, expect, live=self.live)
         return logged(done)
 
-    def _sources(self, fetch: Callable[[str], str] = str) -> system_contents.Minion:
+    def _sources(self, fetch: Callable[[str], str] = str) -> contents.Minion:
         own, tell = self.here.minion.opts["id"], self.here.minion.tell
         deferred = tuple(self.here.deployment.get("deferred", ()))
         progress = partial(percents, tell)
-        return system_contents.Minion(own, fetch, self._read_text, tell, progress, deferred)
+        return contents.Minion(own, fetch, self._read_text, tell, progress, deferred)
 
     def _read_text(self, source: str) -> str:
         """Return the secret or the ``salt://`` file that ``source`` names, or else ``source``."""
@@ -59,14 +59,16 @@ class RunningVms(Handler):
 
     def plan(self) -> Plan:
         cluster = self.here.for_libvirt
-        return system_live.plan(Libvirt(self.here.runner), cluster) if any_runs(cluster) else Plan()
+        return (
+            live_changes.plan(Libvirt(self.here.runner), cluster) if any_runs(cluster) else Plan()
+        )
 
     def apply(self, expect: str | None) -> Plan:
         runner, cluster = self.here.runner, self.here.for_libvirt
         if not any_runs(cluster):
             return Plan()
         own = self.here.minion.opts["id"]
-        return logged(system_live.apply(runner, Libvirt(runner), cluster, own, expect))
+        return logged(live_changes.apply(runner, Libvirt(runner), cluster, own, expect))
 
 
 def percents(on_progress: Callable[[str], None], task: str) -> Callable[[int], None]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.plan import Plan
 from kvmha.stack.handlers import Handler
-from kvmha.stack.vms.leases import leases
+from kvmha.stack.vms.actions.leases import leases
 from kvmha.stack.vms.libvirt import daemons
 
 

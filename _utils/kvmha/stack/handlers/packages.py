@@ -10,7 +10,7 @@ from kvmha.stack.host import installation
 from kvmha.stack.host.desired_packages import modules, packages_for, refuse_unavailable
 from kvmha.stack.pillar.document import refuse_other_forms
 from kvmha.stack.storage.platform import tolerated
-from kvmha.stack.vms.firmware import desired as firmware
+from kvmha.stack.vms.actions.firmware import desired as firmware
 
 
 @immutable

@@ -14,7 +14,7 @@ from kvmha.stack.handlers import Handler
 from kvmha.stack.host import services
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import migration_time
-from kvmha.stack.resources.system_standby import without_node
+from kvmha.stack.resources.standby import without_node
 from kvmha.stack.services import desired_restarts
 from kvmha.stack.services.cluster_services import refuse_reset, wait_online
 from kvmha.stack.services.restarts import outstanding

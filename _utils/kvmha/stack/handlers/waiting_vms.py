@@ -19,12 +19,13 @@ from kvmha.model.vms import Vm
 from kvmha.stack.host.homes import housed
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import DesiredCib, parse
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.vms import lock, names
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.vms.domain.format import is_unfinished
-from kvmha.stack.vms.folders import begun
-from kvmha.stack.vms.tasks.record import busy, is_blocking, under_tasks
-from kvmha.stack.vms.vm_disks import awaits_installer
+from kvmha.stack.vms.files import names
+from kvmha.stack.vms.files.folders import begun
+from kvmha.stack.vms.files.tasks import lock
+from kvmha.stack.vms.files.tasks.record import busy, is_blocking, under_tasks
+from kvmha.stack.vms.files.vm_disks import awaits_installer
 
 _LOOK_SECONDS = 5.0
 

@@ -19,10 +19,10 @@ from kvmha.core.runner import Runner
 from kvmha.core.unknown import Unknown
 from kvmha.stack.host import host
 from kvmha.stack.migration.offers import Fit, HostCpu, Tpm
+from kvmha.stack.vms.actions.firmware.firmware import swtpm_id
+from kvmha.stack.vms.domain import migration_blockers
 from kvmha.stack.vms.domain import needs as domain_needs
 from kvmha.stack.vms.domain.needs import DEFAULT_PAGE, Cpu, Needs
-from kvmha.stack.vms.firmware.firmware import swtpm_id
-from kvmha.stack.vms.libvirt import migration_blockers
 from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
 SYS = Path("/sys")

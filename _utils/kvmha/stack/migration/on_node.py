@@ -22,13 +22,14 @@ from kvmha.stack.migration.offers import ABSENT, Offer, Question, Start
 from kvmha.stack.migration.running import LIST, running
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.storage import answers
+from kvmha.stack.vms.actions.firmware.firmware import swtpm_id
 from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain.disk_differences import differences
 from kvmha.stack.vms.domain.merge import owned
 from kvmha.stack.vms.domain.needs import Needs, needs
 from kvmha.stack.vms.domain.pillar_entry import may_be_at
-from kvmha.stack.vms.firmware.firmware import swtpm_id
+from kvmha.stack.vms.files.tasks.lock import holder
 from kvmha.stack.vms.libvirt import daemons, format_conf
 from kvmha.stack.vms.libvirt.desired import QEMU_CONF, RUNNING
 from kvmha.stack.vms.libvirt.desired_migration import Identity
@@ -36,7 +37,6 @@ from kvmha.stack.vms.libvirt.dry_run import refusal, refusals
 from kvmha.stack.vms.libvirt.migration import peers
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 from kvmha.stack.vms.libvirt.migration_setup import Setup
-from kvmha.stack.vms.lock import holder
 
 _SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
 _PROGRAMS = ("/usr/bin/qemu", "/usr/libexec/qemu", "/usr/lib/", "/usr/local/bin/qemu")

@@ -15,8 +15,9 @@ from kvmha.core.plan import restart_command
 from kvmha.stack.migration.host import Host, is_shared
 from kvmha.stack.migration.offers import Fit, Running
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import migration_blockers
 from kvmha.stack.vms.domain.needs import needs
-from kvmha.stack.vms.libvirt import migration_blockers, selinux
+from kvmha.stack.vms.libvirt import selinux
 from kvmha.stack.vms.libvirt.desired import RUNNING
 
 _WRITABLE = "devices/disk[source][not(readonly)]"

@@ -19,7 +19,7 @@ from kvmha.model.storage_part import HasStorage, StoragePart, is_storage_part
 from kvmha.stack.corosync.keys import unwritable
 from kvmha.stack.pillar.document import LOCKING, PLANNED, own_document, with_locking
 from kvmha.stack.pillar.numbers import typographic_quotes
-from kvmha.stack.vms.libvirt import migration_default
+from kvmha.stack.vms.domain import migration_default
 
 
 class _Reading:

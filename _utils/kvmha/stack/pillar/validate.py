@@ -14,6 +14,7 @@ import kvmha.stack.fencing.validate_devices
 import kvmha.stack.fencing.validate_targets
 import kvmha.stack.monitoring.validate
 import kvmha.stack.notifications.validate
+import kvmha.stack.pillar.validate_backups
 import kvmha.stack.pillar.validate_drills
 import kvmha.stack.pillar.validate_places
 import kvmha.stack.resources.rules.validate_colocations
@@ -27,13 +28,12 @@ import kvmha.stack.resources.rules.validate_tiers
 import kvmha.stack.storage.lvm.validate
 import kvmha.stack.storage.validate
 import kvmha.stack.storage.validate_san
-import kvmha.stack.vm_backup.validate
-import kvmha.stack.vms.domain.validate
-import kvmha.stack.vms.libvirt.validate
-import kvmha.stack.vms.libvirt.validate_migration
-import kvmha.stack.vms.validate
-import kvmha.stack.vms.validate_disks
-import kvmha.stack.vms.validate_monitor
+import kvmha.stack.vms.rules.validate
+import kvmha.stack.vms.rules.validate_disks
+import kvmha.stack.vms.rules.validate_domain
+import kvmha.stack.vms.rules.validate_libvirt
+import kvmha.stack.vms.rules.validate_migration
+import kvmha.stack.vms.rules.validate_monitor
 from kvmha.core.errors import Problem
 from kvmha.model import rules
 from kvmha.model.cluster import ClusterSpec

@@ -16,12 +16,12 @@ from kvmha.model.schema.kinds import usual_time
 from kvmha.model.storage import SHARED
 from kvmha.model.volumes import lookup
 from kvmha.stack.corosync.warnings import fencing_loop
+from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.resources import placement
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.storage.multipath.warnings import path_warnings
-from kvmha.stack.vm_backup.validate import filesystem_with_backups
-from kvmha.stack.vms.open_ports import open_ports
+from kvmha.stack.vms.rules.open_ports import open_ports
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _MAPPER = "/dev/mapper/"

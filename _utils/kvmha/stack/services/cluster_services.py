@@ -13,7 +13,7 @@ from kvmha.stack.fencing.desired_watchdog import reset
 from kvmha.stack.fencing.watchdog import nowayout
 from kvmha.stack.host import services
 from kvmha.stack.pacemaker import pacemaker
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files.tasks import tasks
 
 _UNITS = ("corosync", "pacemaker")  # sbd and corosync-qdevice come and go with corosync
 _STOP_SECONDS = 600

@@ -11,7 +11,7 @@ from kvmha.core import files, records, serialize
 from kvmha.core.errors import KvmhaError
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
-from kvmha.stack.fencing.failover_result import FailoverResult
+from kvmha.stack.history.failover_result import FailoverResult
 from kvmha.stack.host import host
 from kvmha.stack.storage import answers
 from kvmha.stack.storage.answers import FOLDER

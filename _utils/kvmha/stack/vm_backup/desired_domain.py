@@ -17,12 +17,12 @@ from kvmha.core.errors import KvmhaError
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.stack.vm_backup.format_records import SavedDisk
-from kvmha.stack.vms.cdrom.desired import BOOT_ORDER, DRIVE
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import generation
 from kvmha.stack.vms.domain import hardware as domain_hardware
 from kvmha.stack.vms.domain.defaults import size_of
 from kvmha.stack.vms.domain.desired import domain_uuid
+from kvmha.stack.vms.domain.desired_cdrom import BOOT_ORDER, DRIVE
 from kvmha.stack.vms.domain.desired_hardware import AGENT, add_agent_channel
 from kvmha.stack.vms.domain.format import NAMESPACE, OWNED, Element
 from kvmha.stack.vms.domain.identity import derived_mac

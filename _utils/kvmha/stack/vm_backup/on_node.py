@@ -26,9 +26,9 @@ from kvmha.stack.vm_backup.store.shelf import Shelf
 from kvmha.stack.vm_backup.store.source import holding
 from kvmha.stack.vm_backup.take import take as backup
 from kvmha.stack.vm_backup.take.running import Running
-from kvmha.stack.vms.lock import vm_lock
-from kvmha.stack.vms.tasks.child import Advance, in_child
-from kvmha.stack.vms.tasks.tasks import STALL_SECONDS
+from kvmha.stack.vms.files.tasks.child import Advance, in_child
+from kvmha.stack.vms.files.tasks.lock import vm_lock
+from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS
 
 R = TypeVar("R")
 

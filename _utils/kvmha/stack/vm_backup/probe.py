@@ -10,10 +10,10 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext
+from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR
 from kvmha.stack.vm_backup.store.directory import mounted_folder, try_folder
-from kvmha.stack.vm_backup.validate import filesystem_with_backups
-from kvmha.stack.vms.tasks.child import in_child
+from kvmha.stack.vms.files.tasks.child import in_child
 
 _SECONDS = 60.0
 

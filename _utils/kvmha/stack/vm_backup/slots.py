@@ -15,7 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.vm_backup.format_records import BACKUP, PROOF
-from kvmha.stack.vms.lock import holder, vm_lock
+from kvmha.stack.vms.files.tasks.lock import holder, vm_lock
 
 _TICKET = ".waiting@"
 _TICKET_SECONDS = 420  # after which its writer counts as dead

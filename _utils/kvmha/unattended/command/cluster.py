@@ -14,7 +14,7 @@ from kvmha.stack.corosync import format_tools
 from kvmha.stack.corosync.corosync import cancel_wait_for_all
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.format_crm_mon import ClusterState
-from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources import standby
 from kvmha.stack.services import cluster_services
 from kvmha.unattended import poweroff_request
 

@@ -23,9 +23,9 @@ from kvmha.stack.notifications import outbox
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.storage.lockspaces import lockspaces
 from kvmha.stack.vm_backup.desired import TIMER
+from kvmha.stack.vms.files.tasks import tasks
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.processes import guest_processes
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.libvirt.processes import guest_processes
 from kvmha.unattended import poweroff_request
 from kvmha.unattended.command.timetable import Timetable
 from kvmha.unattended.poweroff_request import Request

@@ -13,12 +13,12 @@ from kvmha.core.plan import Disruption
 from kvmha.core.printable import table
 from kvmha.core.runner import Runner
 from kvmha.model.rule_helpers import known
+from kvmha.stack import vm_power
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources import domains
-from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.files.tasks.lock import vm_locks
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import vm_locks
 from kvmha.unattended.command.cluster import obstacle, require_status
 
 _LIBVIRT_SECONDS = 5.0

@@ -23,9 +23,9 @@ from kvmha.stack.notifications.condition import Condition
 from kvmha.stack.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
 from kvmha.stack.notifications.look import Look
 from kvmha.stack.pacemaker.format_crm_mon import ClusterState
+from kvmha.stack.vm_backup import backup_state
 from kvmha.stack.vm_backup.desired import TIMER
 from kvmha.stack.vm_backup.format_records import History
-from kvmha.stack.vms import backup_state
 
 log = logging.getLogger(__name__)
 

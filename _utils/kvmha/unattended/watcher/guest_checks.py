@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core.runner import Runner
 from kvmha.stack.notifications import outbox
 from kvmha.stack.notifications.condition import Condition
-from kvmha.stack.vms import failing_guests
+from kvmha.stack.vms.files import failing_guests
 
 GUEST_CHECK_FAILED = "guest_check_failed"
 _LASTING_SECONDS = 300.0  # a reboot, or the wait before a restart, takes less

@@ -15,8 +15,8 @@ from kvmha.core.runner import Runner
 from kvmha.stack.agents.state import RUN
 from kvmha.stack.host_health import daemons
 from kvmha.stack.host_health.verdict import Fault
-from kvmha.stack.vms.leases import keeper, virtlockd
-from kvmha.stack.vms.libvirt import virtlogd
+from kvmha.stack.vms.actions.leases import keeper
+from kvmha.stack.vms.libvirt import virtlockd, virtlogd
 from kvmha.stack.vms.libvirt.desired import LOCKD_CONF
 
 log = logging.getLogger(__name__)

@@ -10,7 +10,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.stack.notifications import outbox
 from kvmha.stack.notifications.condition import Condition
-from kvmha.stack.vms import paused
+from kvmha.stack.vms.libvirt import paused
 from kvmha.unattended.watcher.space import VM_PAUSED
 
 _LASTING_SECONDS = 60.0  # jobs pause a guest for less

@@ -21,7 +21,7 @@ from kvmha.stack.notifications.condition import Condition
 from kvmha.stack.pacemaker import format_tools
 from kvmha.stack.storage.format_health import FILLING
 from kvmha.stack.storage.health import used_share
-from kvmha.stack.vms import paused
+from kvmha.stack.vms.libvirt import paused
 
 log = logging.getLogger(__name__)
 

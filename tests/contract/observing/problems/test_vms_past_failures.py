@@ -10,8 +10,8 @@ from kvmha.observing.problems import vms
 from kvmha.observing.problems.status import Status
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from tests.support.observed import flat_crm, observed
 from tests.support.real.cluster_of_one import Inside, started
 

@@ -18,8 +18,8 @@ from kvmha.operations.cluster.status.on_node import explained
 from kvmha.operations.vm.restart import on_node as restart
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from tests.support.observed import look_at
 from tests.support.real.cluster_of_one import SLOW_DUMMY, Inside, started
 

@@ -14,9 +14,9 @@ from kvmha.core.runner import Runner
 from kvmha.observing.readers import host as readers_host
 from kvmha.stack.host import host, packages
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.lock import holder, vm_lock
-from kvmha.stack.vms.tasks import child
-from kvmha.stack.vms.tasks.child import Hangs, in_child
+from kvmha.stack.vms.files.tasks import child
+from kvmha.stack.vms.files.tasks.child import Hangs, in_child
+from kvmha.stack.vms.files.tasks.lock import holder, vm_lock
 
 
 @pytest.fixture

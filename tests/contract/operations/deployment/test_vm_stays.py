@@ -7,9 +7,9 @@ import pytest
 from kvmha.core.errors import Refused
 from kvmha.stack.handlers.waiting_vms import staying
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
-from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.resources.test_removal import Reading
 from tests.support.real.simulated import Simulated
 
 

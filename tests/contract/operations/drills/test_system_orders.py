@@ -11,8 +11,8 @@ from kvmha.stack.node_calls import Minion
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib_document
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
 

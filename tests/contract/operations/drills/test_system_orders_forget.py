@@ -9,8 +9,8 @@ from kvmha.stack.node_calls import Minion
 from kvmha.stack.pacemaker import format_crm_mon as crm_mon
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from tests.support.observed import flat_crm, observed
 from tests.support.real.cluster_of_one import Inside, started
 

@@ -30,20 +30,22 @@ from kvmha.stack.host import homes, host
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired, parts, vms
-from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import running_disks, stalls
+from kvmha.stack.vms.actions import running_disks
+from kvmha.stack.vms.actions.definition import definition
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import overlays, system_definition
+from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.desired import Observed, desired_xml
+from kvmha.stack.vms.files import stalls
 from kvmha.stack.vms.libvirt.binding import Binding
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.client import SYSTEM
 from tests.support.real import cluster_of_one, firmware_hosts
 
 NODE = "ha-host1"
-MINION = system_definition.Minion(NODE, str, str, str, lambda _: str)
+MINION = definition.Minion(NODE, str, str, str, lambda _: str)
 RESTART = {"web1": "resource_restart"}
 _DISK = {"file": "disk0.qcow2", "size": "1MiB", "bus": "ide"}
 _VM = {"name": "web1", "type": "qemu", "memory": "32MiB", "disks": [_DISK], "migrate": False}
@@ -115,7 +117,7 @@ class Site:
         self.pillar["vms"] = [_VM | keys]
         spec = self.here.cluster
         files.write(self.folders[0] / "web1.xml", desired_xml(spec, spec.vms[0], Observed()))
-        system_definition.apply(self.runner, MINION, spec, spec.vms[0], None, live=False)
+        definition.apply(self.runner, MINION, spec, spec.vms[0], None, live=False)
         self._configure()
         assert self.qemu(), self.runner.run(["crm_mon", "-1"]).stdout
         self.write()
@@ -228,10 +230,8 @@ class Site:
         assert self.home == wanted and not other.exists()
         assert not self.plan()
         assert not resources.plan(self.runner, self._cib()).changes
-        assert not system_definition.plan(
-            self.runner, MINION, here.cluster, here.vm("web1"), live=False
-        )
-        assert not system_definition.pending(self.runner, here.cluster)
+        assert not definition.plan(self.runner, MINION, here.cluster, here.vm("web1"), live=False)
+        assert not definition.pending(self.runner, here.cluster)
 
 
 @contextmanager

@@ -15,7 +15,7 @@ from kvmha.stack.disks.identity import number
 from kvmha.stack.fencing import sbd
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.local import local
-from kvmha.stack.vms import images, vm_disks
+from kvmha.stack.vms.files import images, vm_disks
 from tests.support.real import disks
 
 MIB = disks.MIB

@@ -16,7 +16,7 @@ from kvmha.core.runner import Runner
 from kvmha.stack.disks import blockdev, disk_io, identity
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.local import local
-from kvmha.stack.vms import images, vm_disks
+from kvmha.stack.vms.files import images, vm_disks
 from tests.support.real import disks
 
 NAME = "vmstore"

@@ -13,9 +13,9 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.agents import Catalogue
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.resources.system_agent_types import Typed
+from kvmha.stack.resources.agent_types import Typed
 from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")

@@ -14,8 +14,8 @@ from kvmha.stack.disks.format_sbd import Timeouts
 from kvmha.stack.fencing import fencer, sbd
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from tests.support.real.cluster_of_one import Inside, started
 
 pytestmark = pytest.mark.slow

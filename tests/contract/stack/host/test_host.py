@@ -15,7 +15,7 @@ from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
 from kvmha.stack.corosync import authkey
 from kvmha.stack.disks import identity
-from kvmha.stack.fencing.failover_result import FailoverResult
+from kvmha.stack.history.failover_result import FailoverResult
 from kvmha.stack.host import host, kernel, packages, services
 from kvmha.stack.host.services import Unit
 from kvmha.stack.pillar import load

@@ -22,11 +22,11 @@ from kvmha.stack.host.processes import link, processes
 from kvmha.stack.host_health import daemons, disks
 from kvmha.stack.host_health.examination import present_faults
 from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING
-from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.libvirt import virtlockd
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.unattended.watcher.care import Care
 from tests.conftest import slow
-from tests.contract.stack.vms.leases.test_virtlockd import domain
+from tests.contract.stack.vms.libvirt.test_virtlockd import domain
 from tests.support.real.libvirtd import QEMU_CONF, private
 
 DAEMONS = """

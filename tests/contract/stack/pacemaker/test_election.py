@@ -13,9 +13,8 @@ from kvmha.operations.cluster.config_backup.reading import NodeConfig
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import parse
 from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import apply, standby
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources import system_standby as standby
 from kvmha.stack.resources.transition import steering, transition
 from kvmha.stack.resources.transition.proposal import Proposal
 from tests.support.real.cluster_of_one import SLOW_DUMMY, Inside, started
@@ -38,7 +37,7 @@ def cluster():
     """Yield a node on which the slow Dummy stands in for the agent of VMs."""
     with started(first=f"{SLOW_DUMMY}cp /run/slow $AGENTS/VirtualDomain") as pid:
         inside = Inside(pid)
-        resources_system.apply(inside, desired(properties={"stonith-enabled": False}))
+        apply.apply(inside, desired(properties={"stonith-enabled": False}))
         inside.run(["cibadmin", "--create", "--scope=resources", "--xml-pipe"], stdin=DB1)
         yield inside
 
@@ -142,16 +141,12 @@ def test_a_start_that_never_ends_is_given_up(node, monkeypatch):
     set_role(node, "Started")
     until(node, "starting")
     with pytest.raises(TimedOut, match=r"not changed.*db1 is starting"):
-        resources_system.apply(
-            node, desired(nodes=[{"name": "ha-host1", "attributes": {"rack": "b"}}])
-        )
+        apply.apply(node, desired(nodes=[{"name": "ha-host1", "attributes": {"rack": "b"}}]))
 
 
 def by_pillar(node, spec, on_progress):
     wanted = desired(nodes=[{"name": "ha-host1", "attributes": {"standby": "on"}}])
-    resources_system.apply(
-        node, wanted, allow={"resource_restart": ["first"]}, on_progress=on_progress
-    )
+    apply.apply(node, wanted, allow={"resource_restart": ["first"]}, on_progress=on_progress)
 
 
 def by_maintenance(node, spec, on_progress):
@@ -178,7 +173,7 @@ def test_a_change_is_planned_again_after_the_wait(node, example, change, error):
     """The change interrupts no VM while db1 waits for its turn, but does when db1 runs."""
     first = {"id": "first", "agent": "ocf:pacemaker:Dummy", "ops": OPERATIONS}
     order = {"kind": "order", "id": "order", "first": "first", "then": "vm-db1"}
-    resources_system.apply(node, desired(resources=[first], constraints=[order]))
+    apply.apply(node, desired(resources=[first], constraints=[order]))
     set_role(node, "Stopped", "first")
     pacemaker.settle(node, 120)
     node.run(["touch", "/run/hold-start"])

@@ -11,8 +11,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.resources.transition import simulation
 from lab import suse
 from tests.support.real.simulated import Simulated

@@ -15,10 +15,10 @@ from kvmha.stack.fencing import fencer
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
 from kvmha.stack.resources import retries
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.resources.retry_status import status_and_limits
 
 EXAMPLES = ["lab", "minimal", "two_node", "three_node"]
 STRANGERS = """\
@@ -138,7 +138,7 @@ def test_a_change_by_another_in_between_is_kept_and_the_plan_made_afresh(example
 
 
 def test_tries_are_bounded(example, cib_file, monkeypatch):
-    monkeypatch.setattr("kvmha.stack.resources.system_apply.TRIES", 5)
+    monkeypatch.setattr("kvmha.stack.resources.apply.TRIES", 5)
     runner = Meddling(cib_file, times=99)
     with pytest.raises(KvmhaError, match="5 times"):
         resources.apply(runner, wanted_of(example("lab")), cib_file=str(cib_file))

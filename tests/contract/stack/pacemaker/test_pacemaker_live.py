@@ -18,8 +18,8 @@ from kvmha.stack.corosync import corosync
 from kvmha.stack.fencing import fencer
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources_apply
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources_system
 from tests.support.real.cluster_of_one import Inside, started
 
 pytestmark = [
@@ -73,10 +73,10 @@ def properties():
 
 def test_the_whole_minimal_cib_is_taken_by_a_running_cluster(node, example):
     desired = resources_desired.build(load(example("minimal")), "external/sbd")
-    shown = resources_system.plan(node(), desired)
+    shown = resources_apply.plan(node(), desired)
     first, nothing = node(), node()
-    assert resources_system.apply(first, desired, shown.digest)[0] == shown
-    assert not resources_system.apply(nothing, desired)[0]
+    assert resources_apply.apply(first, desired, shown.digest)[0] == shown
+    assert not resources_apply.apply(nothing, desired)[0]
     assert (first.started, nothing.started) == (3, 1)
     assert pacemaker.verify(node()) == []
     # A device that goes while it starts is waited for until that ends.
@@ -90,7 +90,7 @@ def test_a_state_that_has_nothing_to_do_starts_one_program(node, properties):
     def state():
         def apply():
             spent = meter()
-            done, left = resources_system.apply(node(), desired, allow="reload")
+            done, left = resources_apply.apply(node(), desired, allow="reload")
             cost = dataclasses.asdict(spent())
             return {**done.to_dict(), "left": left.to_dict(), "cost": cost}
 
@@ -109,17 +109,17 @@ def test_the_cluster_has_settled_when_settle_returns(node):
     desired = resources_desired.of_words(
         Cib(properties=(off,), resources=(quick,)), unmanaged="keep"
     )
-    resources_system.apply(node(), desired)
+    resources_apply.apply(node(), desired)
     messages: list[str] = []
     pacemaker.settle(node(), 60, messages.append)
     (resource,) = pacemaker.status(node())["resources"]
     assert (resource["id"], resource["role"]) == ("quick", "Started")
-    plan = resources_system.plan(
+    plan = resources_apply.plan(
         node(), resources_desired.of_words(Cib(properties=(off,)), unmanaged="remove")
     )
     assert plan.disruption is Disruption.RESOURCE_RESTART
     assert plan.placement == {"quick": (("ha-host1",), ())}
-    resources_system.apply(
+    resources_apply.apply(
         node(), resources_desired.of_words(Cib(properties=(off,)), unmanaged="remove")
     )
     pacemaker.settle(node(), 120)
@@ -129,7 +129,7 @@ def test_the_cluster_has_settled_when_settle_returns(node):
 def test_a_change_of_the_configuration_in_between_is_noticed_and_kept(node, properties):
     meddler = ["crm_attribute", "--type=crm_config", "--name=elsewhere", "--update=1"]
     runner = Meddling(node().pid, meddler)
-    assert len(resources_system.apply(runner, properties())[0].changes) == 1
+    assert len(resources_apply.apply(runner, properties())[0].changes) == 1
     assert 'name="elsewhere"' in (pacemaker.query(node()) or "")
     assert runner.queries == 2  # the plan was made twice
 
@@ -137,12 +137,12 @@ def test_a_change_of_the_configuration_in_between_is_noticed_and_kept(node, prop
 def test_a_change_of_the_status_in_between_does_no_harm(node, properties):
     busy = ["crm_attribute", "--node=ha-host1", "--lifetime=reboot", "--name=x", "--update=1"]
     runner = Meddling(node().pid, busy)
-    assert len(resources_system.apply(runner, properties())[0].changes) == 1
+    assert len(resources_apply.apply(runner, properties())[0].changes) == 1
     assert runner.queries == 1  # the plan was made once
 
 
 def test_fencing_answers_and_fences_with_a_device_that_works(node):
-    resources_system.apply(node(), FENCING)
+    resources_apply.apply(node(), FENCING)
 
     def missing() -> str:
         return "; ".join(fencer.answers(node(), ["ha-host1", "ghost"])["problems"])

@@ -22,13 +22,12 @@ from kvmha.operations.host.patch import on_master as patch
 from kvmha.operations.vm.migration import on_master as migration
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load
-from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.resources import system_standby as standby
-from kvmha.stack.resources.system_domains import adopted
+from kvmha.stack.resources import apply as resources
+from kvmha.stack.resources import desired, standby
+from kvmha.stack.resources.domain_names import adopted
 from kvmha.stack.resources.transition import simulation
 from tests.conftest import ROOT
-from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.resources.test_removal import Reading
 from tests.support import round_trip
 from tests.support.healthy_cluster import healthy  # noqa: F401 - a fixture
 from tests.support.observed import flat_crm

@@ -12,8 +12,8 @@ import yaml
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
 from tests.conftest import ROOT
 from tests.support.real.simulated import Simulated
 

@@ -6,8 +6,8 @@ import pytest
 
 from kvmha.core.runner import Runner
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
 from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")

@@ -9,11 +9,11 @@ from kvmha.core.xml_text import text_of
 from kvmha.stack.pacemaker.cib import marks, read, versions
 from kvmha.stack.pacemaker.cib.document import KEEP, parse
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from kvmha.stack.resources.shorthands import PARTS
 from kvmha.upgrades import cib_backups
-from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.resources.test_removal import Reading
 from tests.support.real.simulated import Simulated
 
 SLOW = {"libvirt.migration": {"bandwidth": 10}}

@@ -18,12 +18,10 @@ from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
-from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources import apply, desired, standby
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources.transition import simulation
-from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.resources.test_removal import Reading
 from tests.support.real.simulated import Simulated
 
 LEAVE = standby.standby(["ha-host1"], "maintenance")
@@ -145,9 +143,7 @@ def test_a_deployment_that_changes_placement(running, spec):
     plan = begin_deployment(runner, wanted)
     assert not restarted(runner, plan)
     assert "kvmha-" not in resources.plan(runner, wanted).text()
-    assert not resources_system.marks(runner, wanted), (
-        "what an interrupted run leaves is no problem"
-    )
+    assert not apply.marks(runner, wanted), "what an interrupted run leaves is no problem"
 
 
 def test_a_restart_of_the_cluster_services(running, spec, monkeypatch):

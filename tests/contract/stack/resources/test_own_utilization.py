@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.contract.stack.resources.test_system_room import Site, vm
+from tests.contract.stack.resources.test_room import Site, vm
 
 OWN = {"resources": [{"id": "x", "agent": "ocf:pacemaker:Dummy", "utilization": {"memory": 64}}]}
 

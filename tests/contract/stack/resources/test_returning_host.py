@@ -10,7 +10,7 @@ import pytest
 from kvmha.core.errors import InvalidInput
 from kvmha.core.plan import Disruption
 from kvmha.stack.resources import placement
-from tests.contract.stack.resources.test_system_room import site, vm  # noqa: F401
+from tests.contract.stack.resources.test_room import site, vm  # noqa: F401
 from tests.support.real.cluster_of_three import HOSTS
 
 A, B, C = HOSTS

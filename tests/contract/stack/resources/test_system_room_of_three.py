@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from kvmha.model.placement import Placement
-from kvmha.stack.resources import system_room
+from kvmha.stack.resources import room
 from tests.support.real.cluster_of_three import HOSTS
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
@@ -20,8 +20,8 @@ def test_no_record_is_lost_and_no_vm_is_disturbed(site, spec):
 
     def converge(host):
         arguments = site.three.on(host), counting, host, 64 << 30
-        assert system_room.apply(*arguments, system_room.plan(*arguments).digest)
-        assert not system_room.plan(*arguments)
+        assert room.apply(*arguments, room.plan(*arguments).digest)
+        assert not room.plan(*arguments)
 
     for run in [site.background(converge, host) for host in HOSTS]:
         run.result()

@@ -13,8 +13,7 @@ from kvmha.model.cib.parts import NvSet
 from kvmha.model.cib.resources import Resource
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load
-from kvmha.stack.resources import desired, tiers
-from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import apply, desired, tiers
 from tests.support.real.cluster_of_one import Inside, started
 
 ADDRESS = "192.168.56.200"
@@ -50,13 +49,13 @@ def running(node):
 
 
 def test_address_is_there_while_a_member_is_up(node, wanted):
-    resources_system.apply(node, wanted)
+    apply.apply(node, wanted)
     pacemaker.settle(node, 120)
     everything = {"vm-db1", "vm-db2", "vm-ap1", "vm-ap2", "up-ap1", "up-ap2", "vip-ap"}
     missing = lambda: "" if running(node) == everything else str(running(node))  # noqa: E731
     eventually(missing, timeout=120)
     assert ADDRESS in addresses(node)
-    assert not resources_system.plan(node, wanted)
+    assert not apply.plan(node, wanted)
 
 
 def test_address_stays_with_one_member_and_goes_with_the_last(node):

@@ -22,8 +22,8 @@ from kvmha.stack.vm_backup.store import draft as store_draft
 from kvmha.stack.vm_backup.take import take
 from kvmha.stack.vm_backup.transfer import save as transfer_save
 from kvmha.stack.vm_backup.transfer import stream
-from kvmha.stack.vms.lock import ask_to_end, holder, vm_lock
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.lock import ask_to_end, holder, vm_lock
 from kvmha.unattended import backup_schedule, backups_due
 from tests.support.backup_site import run, site
 

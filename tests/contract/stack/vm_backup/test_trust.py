@@ -14,7 +14,12 @@ from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.store.draft import Draft
 from kvmha.stack.vm_backup.store.source import find
 from kvmha.stack.vm_backup.transfer.load import Damaged
-from tests.contract.stack.vms.guard.test_guard import Marker, qcow2, with_backing, with_data_file
+from tests.contract.stack.vms.files.guard.test_guard import (
+    Marker,
+    qcow2,
+    with_backing,
+    with_data_file,
+)
 from tests.support import backup_site
 from tests.support.backup_site import run
 from tests.support.real.saved_vms import after_each, reseal

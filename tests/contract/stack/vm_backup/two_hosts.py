@@ -33,6 +33,7 @@ from kvmha.operations.vm.rename import files as renames
 from kvmha.operations.vm.restore import on_node as restores
 from kvmha.operations.vm.restore.survey import Request
 from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack import vm_power
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import Minion, NodeContext
 from kvmha.stack.pacemaker import pacemaker
@@ -41,16 +42,17 @@ from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
 from kvmha.stack.vm_backup import on_node as backups
 from kvmha.stack.vm_backup.take import running
-from kvmha.stack.vms import leftovers, running_disks, stalls, vm_power
-from kvmha.stack.vms.domain import system_definition
+from kvmha.stack.vms.actions import leftovers, running_disks
+from kvmha.stack.vms.actions.definition import definition
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain.desired import Observed, desired_xml
-from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.files import stalls
+from kvmha.stack.vms.libvirt import virtlockd
 from kvmha.stack.vms.libvirt.binding import Binding
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.client import SYSTEM
-from kvmha.stack.vms.snapshots.machine import Machine
 from tests.conftest import ROOT
-from tests.contract.stack.vms.leases.test_virtlockd import VIRTLOCKD
+from tests.contract.stack.vms.libvirt.test_virtlockd import VIRTLOCKD
 from tests.support.backup_site import run
 from tests.support.life.driver import Driver, Refusal
 from tests.support.real.libvirtd import QEMU_CONF, private
@@ -167,13 +169,13 @@ class TwoHosts(Driver):
 
     @command
     def deploy(self, *, live: bool) -> None:
-        minion = system_definition.Minion(self.node, str, str, str, lambda _: str)
+        minion = definition.Minion(self.node, str, str, str, lambda _: str)
         given = self.runner, minion, self.spec, self.spec.vms[0]
         running_disks.plan(self.blocks, self.spec)
-        system_definition.apply(*given, None, live=live)
+        definition.apply(*given, None, live=live)
         running_disks.apply(self.runner, self.blocks, self.spec, str)
         left = (
-            system_definition.plan(*given, live=False),
+            definition.plan(*given, live=False),
             running_disks.plan(self.blocks, self.spec),
         )
         assert not any(left), f"a second run would not be idle: {Plan.joined(left).text()}"

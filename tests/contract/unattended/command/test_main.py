@@ -13,8 +13,8 @@ import pytest
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load_part
-from kvmha.stack.vms.lock import vm_lock
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.lock import vm_lock
 from kvmha.unattended import poweroff_request
 from kvmha.unattended.command import cluster, vms
 from kvmha.unattended.command import poweroff as command

@@ -6,8 +6,8 @@ from kvmha.core import serialize
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems import vms as problems_vms
 from kvmha.operations.vm.snapshot.on_master import text
-from kvmha.stack.vms.snapshots import listing
-from kvmha.stack.vms.snapshots.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage
+from kvmha.stack.vms.actions.snapshots import listing
+from kvmha.stack.vms.files.format_catalogue import DELETE, Begun, Catalogue, Saved, Usage
 from tests.support.observed import observed
 
 DAY, MIB = 86_400, 1024**2

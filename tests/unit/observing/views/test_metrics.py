@@ -18,7 +18,7 @@ from kvmha.stack.host.desired_packages import packages_for
 from kvmha.stack.monitoring import desired as monitoring
 from kvmha.stack.monitoring.metrics_timer import is_exporter_installed, plan
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.usage.readings import Counters, VmUsage
+from kvmha.stack.vms.actions.usage.readings import Counters, VmUsage
 
 PROM = "/var/lib/prometheus/node-exporter/kvmha.prom"
 IDLE = VmUsage(0, 0, 0, Counters(), Counters(), 0)

@@ -14,7 +14,7 @@ from kvmha.observing.views.metrics import Observed
 from kvmha.observing.views.page.html import of_cluster
 from kvmha.operations.vm.listing import on_master as listing
 from kvmha.operations.vm.listing.on_node import Details
-from kvmha.stack.vms.usage.readings import Counters, Reading, Readings, VmUsage
+from kvmha.stack.vms.actions.usage.readings import Counters, Reading, Readings, VmUsage
 from kvmha.unattended.metrics import render
 from tests.unit.observing.views.page.test_overview import SPEC, crowded
 

@@ -22,8 +22,7 @@ from kvmha.stack.history.store import Batch, Store
 from kvmha.stack.notifications.desired import SETTINGS, Settings
 from kvmha.stack.notifications.format_message import Message
 from kvmha.stack.notifications.node_history import MESSAGES, read
-from kvmha.stack.vms import lock
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files.tasks import lock, tasks
 from kvmha.unattended.command.main import main
 from kvmha.unattended.watcher.keeper import Keeper
 from tests.conftest import ROOT

@@ -65,7 +65,7 @@ def test_digest_does_not_depend_on_secrets_so_none_can_be_guessed():
 def test_a_node_with_an_old_pillar_reads_it_again(example, monkeypatch):
     document, refreshes = example("lab"), []
     monkeypatch.setattr(
-        "kvmha.stack.pillar.system_salt.renew",
+        "kvmha.stack.pillar.renewal.renew",
         lambda _opts, pillar, _: pillar.update(kvmha=document),
     )
 

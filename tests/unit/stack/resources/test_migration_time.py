@@ -20,8 +20,8 @@ from kvmha.stack.pacemaker.cib import merge
 from kvmha.stack.pacemaker.cib.document import EMPTY, parse
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired, migration_time
+from kvmha.stack.vms.domain.migration_default import obstacle
 from kvmha.stack.vms.libvirt import desired_shutdown, selinux
-from kvmha.stack.vms.libvirt.migration_default import obstacle
 
 GFS2 = {"storage.filesystems[0].type": "gfs2"}
 LABEL = {"model": "selinux", "type": "static", "label": "system_u:system_r:svirt_t:s0:c1,c2"}

@@ -29,15 +29,14 @@ from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
-from kvmha.stack.vm_backup import backup_timer, probe, schedule
+from kvmha.stack.vm_backup import backup_state, backup_timer, probe, schedule
 from kvmha.stack.vm_backup.backup_timer import apply, plan
 from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Manifest
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.take import stopped, take
-from kvmha.stack.vms import backup_state
 from kvmha.stack.vms.domain.desired import Observed, desired_xml
-from kvmha.stack.vms.lock import holder, vm_lock
-from kvmha.stack.vms.tasks.tasks import Cancelled, running
+from kvmha.stack.vms.files.tasks.lock import holder, vm_lock
+from kvmha.stack.vms.files.tasks.tasks import Cancelled, running
 from kvmha.unattended import backup_schedule, backups_due
 from kvmha.unattended import metrics as unattended_metrics
 from tests.support.observed import observed

@@ -12,7 +12,7 @@ from kvmha.core.runner import Runner
 from kvmha.stack.notifications.desired import WATCHER
 from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, POWEROFF
 from kvmha.stack.resources.agents import retry
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files.tasks import tasks
 from kvmha.unattended import poweroff_request
 from kvmha.unattended.command import poweroff as command
 from kvmha.unattended.command.cluster import obstacle

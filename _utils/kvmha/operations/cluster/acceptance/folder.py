@@ -11,7 +11,7 @@ from kvmha.operations.cluster.acceptance import guest
 from kvmha.stack.host import host
 from kvmha.stack.pillar.acceptance_vm import DISK, NAME
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import leftovers
+from kvmha.stack.vms.actions import leftovers
 
 MARKER = "made-by-acceptance-test"
 _HIDDEN = f".{NAME}.unused"

@@ -11,7 +11,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Disruption
 from kvmha.operations.cluster.acceptance import denials, folder
 from kvmha.operations.cluster.acceptance.record import Audit
-from kvmha.stack import handlers
+from kvmha.stack import handlers, vm_power
 from kvmha.stack.handlers import StepContext
 from kvmha.stack.handlers.document_cib import of_one_vm
 from kvmha.stack.host import host
@@ -19,11 +19,10 @@ from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar.acceptance_vm import NAME, is_listed
-from kvmha.stack.resources import system_apply
+from kvmha.stack.resources import apply
 from kvmha.stack.resources.desired import without
-from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.files.tasks.lock import vm_lock
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import vm_lock
 
 RESOURCE = vm_resource(NAME)
 _RENAME = "the test needs this name: rename or remove what has it"
@@ -80,7 +79,7 @@ def create(here: NodeContext) -> None:
     # The number of VMs can enter the timeouts of the others.
     for other in desired.tree.xpath("*/*[not(@* = $id)]", id=RESOURCE):
         other.getparent().remove(other)
-    system_apply.apply(here.runner, desired, allow=Disruption.RELOAD, on_progress=here.tell)
+    apply.apply(here.runner, desired, allow=Disruption.RELOAD, on_progress=here.tell)
     vm_power.start(here, (NAME,))  # waits, and fails if the VM does not start
 
 
@@ -104,7 +103,7 @@ def _remove_resource(here: NodeContext) -> None:
     if hosts := [node for it in resources if it["id"] == RESOURCE for node in it["nodes"]]:
         text = f"{NAME} still runs on {', '.join(hosts)}"
         raise KvmhaError(text, hint=f"salt-run kvmha.explain {NAME}")
-    system_apply.apply(here.runner, without([RESOURCE]), allow=Disruption.RELOAD)
+    apply.apply(here.runner, without([RESOURCE]), allow=Disruption.RELOAD)
 
 
 @looks

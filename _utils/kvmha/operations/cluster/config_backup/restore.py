@@ -42,16 +42,16 @@ from kvmha.stack.resources.transition.impact import with_impact
 from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
 from kvmha.stack.resources.transition.transition import transition
 from kvmha.stack.resources.vms import on_filesystem
-from kvmha.stack.vms import moves
+from kvmha.stack.vms.actions import moves
+from kvmha.stack.vms.actions.definition.xml_check import require_accepted
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import generation
 from kvmha.stack.vms.domain.desired_disks import FILLED, STARTED
 from kvmha.stack.vms.domain.needs import needs
-from kvmha.stack.vms.domain.system_guard import require_accepted
+from kvmha.stack.vms.files import layers
+from kvmha.stack.vms.files.tasks.lock import holder
+from kvmha.stack.vms.files.tasks.record import is_blocking
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import holder
-from kvmha.stack.vms.snapshots import layers
-from kvmha.stack.vms.tasks.record import is_blocking
 from kvmha.upgrades import cib_backups
 
 _OF_ALL = re.compile(

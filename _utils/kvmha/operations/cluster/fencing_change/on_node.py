@@ -18,7 +18,7 @@ from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import settings, watchdog_wait
 from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE, DesiredCib, Former
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
 from kvmha.stack.resources.transition.transition import plain, transition
 from kvmha.stack.services import cluster_services

@@ -17,8 +17,8 @@ from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.storage import storage
 from kvmha.stack.storage.ocfs2 import ocfs2
-from kvmha.stack.vms import lock
-from kvmha.stack.vms.tasks.record import is_blocking
+from kvmha.stack.vms.files.tasks import lock
+from kvmha.stack.vms.files.tasks.record import is_blocking
 
 _SECONDS = 10.0
 

@@ -16,9 +16,9 @@ from kvmha.stack.host.processes import handles, link, name, processes
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import parse
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources.desired import without
-from kvmha.stack.resources.system_removal import stop
+from kvmha.stack.resources.removal import stop
 from kvmha.stack.storage.answers import FOLDER
 from kvmha.stack.vms.libvirt import format_conf
 from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, RUNNING, uses_virtlockd

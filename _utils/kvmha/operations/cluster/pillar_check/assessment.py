@@ -20,11 +20,11 @@ from kvmha.operations.cluster.pillar_check import dependencies, host_loss
 from kvmha.operations.deployment import failover_time
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.warnings import single_link
+from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.resources import storage_watch, uplink_watch
 from kvmha.stack.vm_backup import schedule
-from kvmha.stack.vm_backup.validate import filesystem_with_backups
-from kvmha.stack.vms.libvirt.migration_blockers import TPM_NEEDS
-from kvmha.stack.vms.libvirt.migration_default import obstacle
+from kvmha.stack.vms.domain.migration_blockers import TPM_NEEDS
+from kvmha.stack.vms.domain.migration_default import obstacle
 
 _SURVIVES, _FAILS = "Survives", "Does not survive"
 _SINGLE, _UNKNOWN = "Single points of failure", "Not known from the pillar"

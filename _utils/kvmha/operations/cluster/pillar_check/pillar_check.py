@@ -8,7 +8,7 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.operations.cluster.pillar_check.assessment import Assessment, assess
-from kvmha.stack.pillar import system_files as pillar
+from kvmha.stack.pillar import pillar_files as pillar
 from kvmha.stack.pillar.format_yaml import PillarLoader
 
 _WARNINGS_OF_A_KIND = 3

@@ -5,7 +5,7 @@ from __future__ import annotations
 from kvmha.core.plan import Plan
 from kvmha.stack.corosync.corosync import cancel_wait_for_all
 from kvmha.stack.node_calls import NodeContext, acts, looks
-from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources import standby
 
 
 @acts

@@ -38,7 +38,7 @@ from kvmha.operations.vm.tasks.on_node import make_way, vacate
 from kvmha.stack.host.desired_runtime import UPKEEP
 from kvmha.stack.services import desired_restarts
 from kvmha.stack.stages.steps import before_start
-from kvmha.stack.vms.tasks.record import cancellation, gives_way, is_task
+from kvmha.stack.vms.files.tasks.record import cancellation, gives_way, is_task
 
 NEEDS = gates.gate("vms").needs | {Aspect.AUTHKEY, Aspect.REDUNDANCY}  # for a host to leave
 

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING
 from kvmha.core.plan import Plan
 from kvmha.stack.fencing.start_delay import start_delay
 from kvmha.stack.node_calls import NodeContext, acts, looks
-from kvmha.stack.resources import system_room
-from kvmha.stack.resources import system_standby as standby
+from kvmha.stack.resources import room, standby
 from kvmha.stack.services import cluster_services
 
 if TYPE_CHECKING:
@@ -73,7 +72,7 @@ def install_services(here: NodeContext, expect: str) -> Plan:
 @looks
 def plan_memory(here: NodeContext) -> Plan:
     """Return the change of this node's capacity in the CIB."""
-    return system_room.plan(here.runner, here.cluster, here.node, system_room.ordinary_memory())
+    return room.plan(here.runner, here.cluster, here.node, room.ordinary_memory())
 
 
 def _services(here: NodeContext) -> Handler:

@@ -34,7 +34,7 @@ from kvmha.operations.vm.tasks.on_node import listed
 from kvmha.stack.fencing.desired_watchdog import reset
 from kvmha.stack.pillar.warnings import implied_pins
 from kvmha.stack.services import desired_restarts
-from kvmha.stack.vms.tasks.record import RUNNING, busy, is_blocking
+from kvmha.stack.vms.files.tasks.record import RUNNING, busy, is_blocking
 
 _RETIRED = "retired_ids.json"
 

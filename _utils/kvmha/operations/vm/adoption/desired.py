@@ -23,9 +23,8 @@ from kvmha.operations.vm.adoption.copies import Copy
 from kvmha.stack.disks.disk_sources import target_names
 from kvmha.stack.vms.domain import desired as domain_desired
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain import migration_blockers, overlays
 from kvmha.stack.vms.domain.pillar_entry import VOLUME, PathFacts, is_disk, may_be_at, snippet
-from kvmha.stack.vms.libvirt import migration_blockers
 
 _SETTLED = ("/dev/disk/by-id/scsi-", "/dev/disk/by-id/wwn-", "/dev/disk/by-id/")
 OFF = ("shut off", "crashed", "no state")

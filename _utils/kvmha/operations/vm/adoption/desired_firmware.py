@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from kvmha.core import values
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
+from kvmha.stack.vms.actions.firmware.desired import HOW_TO
+from kvmha.stack.vms.domain import desired_firmware as firmware
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.firmware import desired_xml as firmware
-from kvmha.stack.vms.firmware.desired import HOW_TO
 
 _WORDS = {"uefi": "UEFI firmware", "tpm": "swtpm"}
 

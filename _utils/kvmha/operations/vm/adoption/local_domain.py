@@ -20,14 +20,14 @@ from kvmha.stack.pacemaker.cib import settings
 from kvmha.stack.resources.transition.proposal import allowing
 from kvmha.stack.resources.transition.transition import plain, transition
 from kvmha.stack.storage.lvm import lvm
-from kvmha.stack.vms import images
+from kvmha.stack.vms.actions.firmware import firmware
 from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, may_be_at
-from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.files import images
 from kvmha.stack.vms.libvirt import format_conf, format_virsh
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.desired import QEMU_CONF
-from kvmha.stack.vms.open_ports import open_consoles
+from kvmha.stack.vms.rules.open_ports import open_consoles
 
 _ALIASES = "/dev/disk/by-id"
 

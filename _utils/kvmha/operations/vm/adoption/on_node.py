@@ -19,16 +19,16 @@ from kvmha.operations.vm.adoption.transfer import Transfer
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.resources import retries
+from kvmha.stack.resources.domain_names import adopted
 from kvmha.stack.resources.domains import PAGE
-from kvmha.stack.resources.system_domains import adopted
-from kvmha.stack.resources.system_retries import status_and_limits
+from kvmha.stack.resources.retry_status import status_and_limits
 from kvmha.stack.storage import answers
+from kvmha.stack.vms.actions.firmware import firmware
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.pillar_entry import list_parts
-from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.files.pending_adoption import RECORD
+from kvmha.stack.vms.files.tasks.lock import refuse_busy
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import refuse_busy
-from kvmha.stack.vms.pending_adoption import RECORD
 
 
 @looks

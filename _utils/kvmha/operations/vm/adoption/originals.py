@@ -15,12 +15,12 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.vm.adoption.copies import Copy
 from kvmha.stack.disks import disk_sources, identity
 from kvmha.stack.host import host, room
-from kvmha.stack.vms import images
+from kvmha.stack.vms.actions.leftovers import needed_by
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.guard import chains
-from kvmha.stack.vms.leftovers import needed_by
+from kvmha.stack.vms.files import images
+from kvmha.stack.vms.files.guard import chains
 from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
 # A copy would decrypt a disk, or end its sharing.

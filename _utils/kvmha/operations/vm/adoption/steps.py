@@ -28,17 +28,17 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pillar import load, load_own
 from kvmha.stack.pillar.document import files_beside, with_passwords
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import retries
-from kvmha.stack.resources import system_apply as resources
-from kvmha.stack.vms.claims import refuse_taken
+from kvmha.stack.vms.actions.definition.xml_check import require_accepted
 from kvmha.stack.vms.domain import desired as domain_desired
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.merge import asked_memory, marker, owned
 from kvmha.stack.vms.domain.pillar_entry import with_vm
-from kvmha.stack.vms.domain.system_guard import require_accepted
+from kvmha.stack.vms.files.claims import refuse_taken
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.record import ADOPTION
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import ADOPTION
 
 
 @lasts

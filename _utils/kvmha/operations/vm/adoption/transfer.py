@@ -22,14 +22,14 @@ from kvmha.core.runner import Runner
 from kvmha.operations.vm.adoption.copies import Copy, in_use, switched
 from kvmha.operations.vm.adoption.obstacles import differences
 from kvmha.operations.vm.adoption.originals import Originals, set_aside
-from kvmha.stack.vms import stalls
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
-from kvmha.stack.vms.leases import virtlockd
+from kvmha.stack.vms.files import stalls
+from kvmha.stack.vms.files.pending_adoption import DEFINITIONS, RECORD
+from kvmha.stack.vms.files.tasks.tasks import Task
+from kvmha.stack.vms.libvirt import virtlockd
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.client import SYSTEM
-from kvmha.stack.vms.pending_adoption import DEFINITIONS, RECORD
-from kvmha.stack.vms.tasks.tasks import Task
 
 FORMER_XML = "before-kvmha.xml"  # in the VM's folder
 _START_SECONDS = 600

@@ -9,19 +9,21 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.operations.vm.restart import on_node as restarts
+from kvmha.stack import vm_power
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import claims, vm_power
-from kvmha.stack.vms.cdrom import cdrom_boot, library
-from kvmha.stack.vms.cdrom import desired as cdrom
-from kvmha.stack.vms.domain import overlays, system_live
+from kvmha.stack.vms.actions import cdrom_boot
+from kvmha.stack.vms.actions.definition import live_changes
+from kvmha.stack.vms.actions.install.by_hand import copy_path
+from kvmha.stack.vms.actions.snapshots.guest import Guest
+from kvmha.stack.vms.actions.snapshots.machine import Machine
+from kvmha.stack.vms.domain import desired_cdrom as cdrom
+from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.live import UPDATE, Step, live
-from kvmha.stack.vms.install.by_hand import copy_path
+from kvmha.stack.vms.files import claims, iso_library
+from kvmha.stack.vms.files.tasks.lock import refuse_busy, vm_lock
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import refuse_busy, vm_lock
-from kvmha.stack.vms.snapshots.guest import Guest
-from kvmha.stack.vms.snapshots.machine import Machine
 
 _SPARE_SECONDS = 600  # for a start that has to wait for other work of the cluster
 
@@ -53,7 +55,7 @@ def change(here: NodeContext, vm: str, iso: str) -> None:
     with vm_lock(str(machine.folder), f"a change of its CD on {here.node}"):
         machine.store(root := _wanted(machine, iso))
         if steps := _steps(vm, machine.running(), root):
-            refused = system_live.carry_out(Libvirt(here.runner, here.uri), vm, root, steps)
+            refused = live_changes.carry_out(Libvirt(here.runner, here.uri), vm, root, steps)
             for reason in refused.values():
                 raise KvmhaError(f"the CD of {vm} changes only at its next start: {reason}")
         copy = copy_path(here.cluster, machine.vm)
@@ -118,7 +120,7 @@ def _wanted(machine: Machine, iso: str | None) -> Element:
         hint = "set its cdrom in the pillar, deploy, and restart it; the drive then stays"
         raise Refused(f"{vm.name} has no CD drive from kvmha", hint=hint)
     if iso is not None:
-        cdrom.override(root, iso and library.find(cluster, vm, iso))
+        cdrom.override(root, iso and iso_library.find(cluster, vm, iso))
         claims.refuse_taken(cluster, vm, root, machine.stored())
     return root
 

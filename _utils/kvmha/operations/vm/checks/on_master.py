@@ -15,7 +15,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.checks import on_node
 from kvmha.stack.node_calls import vms_named
-from kvmha.stack.vms.suspension import LONGEST_SECONDS
+from kvmha.stack.vms.actions.suspension import LONGEST_SECONDS
 
 
 def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) -> dict[str, Any]:

@@ -11,8 +11,8 @@ from kvmha.core.values import duration, utc
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document, history
-from kvmha.stack.vms import suspension
-from kvmha.stack.vms.vm_power import primitive
+from kvmha.stack.vm_power import primitive
+from kvmha.stack.vms.actions import suspension
 
 _CHECKS = "instance_attributes/nvpair[@name='monitor_scripts']"
 

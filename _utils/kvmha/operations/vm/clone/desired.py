@@ -19,9 +19,9 @@ from kvmha.stack.vm_backup import desired_domain
 from kvmha.stack.vm_backup.format_records import SavedDisk
 from kvmha.stack.vms.domain.desired import complete, find
 from kvmha.stack.vms.domain.desired_disks import seed_drives, seed_texts
+from kvmha.stack.vms.domain.desired_firmware import has_tpm
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.pillar_entry import with_vm
-from kvmha.stack.vms.firmware.desired_xml import has_tpm
 
 # Keys of the source's entry that neither name it, nor let the clone delay or displace another VM.
 _INHERITED = (

@@ -27,13 +27,13 @@ from kvmha.stack.vm_backup.store.source import require_name
 from kvmha.stack.vm_backup.take import format_libvirt
 from kvmha.stack.vm_backup.take.images import Instant
 from kvmha.stack.vm_backup.take.running import Running
-from kvmha.stack.vms import claims, images
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.firmware.state import store_of
-from kvmha.stack.vms.lock import refuse_busy, vm_lock
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import CLONE
-from kvmha.stack.vms.tasks.tasks import Task
+from kvmha.stack.vms.files import claims, images
+from kvmha.stack.vms.files.firmware_state import store_of
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.lock import refuse_busy, vm_lock
+from kvmha.stack.vms.files.tasks.record import CLONE
+from kvmha.stack.vms.files.tasks.tasks import Task
 
 _RECORD = ".clone.json"
 _OTHER_NAME = "choose another name with to=NAME"

@@ -16,15 +16,16 @@ from kvmha.stack.vm_backup.take import format_libvirt, stopped, turn
 from kvmha.stack.vm_backup.take.format_libvirt import Disk
 from kvmha.stack.vm_backup.take.images import Instant, Source
 from kvmha.stack.vm_backup.take.running import Running
+from kvmha.stack.vms.actions.snapshots import checks
+from kvmha.stack.vms.actions.snapshots.guest import Guest
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
-from kvmha.stack.vms.firmware.state import FirmwareState, store_of
-from kvmha.stack.vms.guard import chains
-from kvmha.stack.vms.snapshots import catalogues, checks
-from kvmha.stack.vms.snapshots.format_catalogue import Saved
-from kvmha.stack.vms.snapshots.guest import Guest
-from kvmha.stack.vms.snapshots.machine import Machine
-from kvmha.stack.vms.tasks.record import CLONE
+from kvmha.stack.vms.files import catalogues
+from kvmha.stack.vms.files.firmware_state import FirmwareState, store_of
+from kvmha.stack.vms.files.format_catalogue import Saved
+from kvmha.stack.vms.files.guard import chains
+from kvmha.stack.vms.files.tasks.record import CLONE
 
 
 @immutable

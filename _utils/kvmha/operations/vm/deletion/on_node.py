@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.plan import Plan
 from kvmha.stack.node_calls import NodeContext, acts, looks
-from kvmha.stack.vms import leftovers
+from kvmha.stack.vms.actions import leftovers
 
 
 @looks

@@ -13,7 +13,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR, rounded_up
 from kvmha.operations.vm.importing.format_text import decode, settings
 from kvmha.operations.vm.importing.machine import outside
-from kvmha.stack.vms.format_image import Read
+from kvmha.stack.vms.domain.format_image import Read
 
 SPARSE, FLAT = "SPARSE", "FLAT"
 _HEADER = struct.Struct("<4s8xQ8xQQ")

@@ -20,10 +20,10 @@ from kvmha.operations.vm.importing.reader import Reader
 from kvmha.operations.vm.importing.source import Findings, noting
 from kvmha.stack.host import host, room
 from kvmha.stack.node_calls import NodeContext, lasts, looks
-from kvmha.stack.vms.guard import guard
-from kvmha.stack.vms.lock import refuse_busy
-from kvmha.stack.vms.tasks.record import IMPORT
-from kvmha.stack.vms.tasks.tasks import running
+from kvmha.stack.vms.files.guard import guard
+from kvmha.stack.vms.files.tasks.lock import refuse_busy
+from kvmha.stack.vms.files.tasks.record import IMPORT
+from kvmha.stack.vms.files.tasks.tasks import running
 
 _RECORD, _VERSION = "import.json", 1
 _COPIES = "copies"  # in the unfinished folder: the disks as the source has them

@@ -22,7 +22,7 @@ from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.immutable import immutable
 from kvmha.core.values import MIB
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.child import Advance
 
 READING = "checking the source"
 COPY_AGAIN = "copy or export the VM again"

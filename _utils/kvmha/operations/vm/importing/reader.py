@@ -15,10 +15,10 @@ from kvmha.operations.vm.importing import source as importing_source
 from kvmha.operations.vm.importing.source import Findings, Source
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vm_backup.transfer import nbd
-from kvmha.stack.vms import images
-from kvmha.stack.vms.guard import guard
-from kvmha.stack.vms.tasks.child import Advance, in_child
-from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
+from kvmha.stack.vms.files import images
+from kvmha.stack.vms.files.guard import guard
+from kvmha.stack.vms.files.tasks.child import Advance, in_child
+from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS, Task
 
 R = TypeVar("R")
 

@@ -18,8 +18,8 @@ from kvmha.operations.vm.importing import format_ovf, format_vmdk, format_vmx
 from kvmha.operations.vm.importing.format_vmdk import FLAT, Extent
 from kvmha.operations.vm.importing.machine import Machine, SourceDisk, outside
 from kvmha.operations.vm.importing.package import COPY_AGAIN, READING, Member, Package
-from kvmha.stack.vms.format_image import HEADER, Read, identify, is_whole_qcow2, require_disk
-from kvmha.stack.vms.images import Readable, measure
+from kvmha.stack.vms.domain.format_image import HEADER, Read, identify, is_whole_qcow2, require_disk
+from kvmha.stack.vms.files.images import Readable, measure
 
 _SMALL = 16 * MIB  # a preview verifies files up to this size
 _DISK = re.compile(r"(?i)[^.].*\.vmdk")

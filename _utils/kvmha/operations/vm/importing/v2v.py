@@ -16,7 +16,7 @@ from kvmha.operations.vm.importing.desired import Drivers
 from kvmha.operations.vm.importing.machine import Machine
 from kvmha.stack.disks.disk_sources import target_names
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
+from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS, Task
 
 PROGRAM = "virt-v2v"
 _NAME = "guest"

@@ -16,7 +16,7 @@ from kvmha.observing.facts.aspects import Aspect, Crm, Hypervisor, known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.vm.listing.on_node import Details, Overview, is_at_rest, overview
 from kvmha.stack.node_calls import vms_named
-from kvmha.stack.vms.usage.readings import VmUsage
+from kvmha.stack.vms.actions.usage.readings import VmUsage
 
 _COLUMNS = ("vm", "state", "host", "addresses", "memory", "disks (used/size)", "last backup")
 _USAGE = ("up on host", "resident", "CPUs busy", "disk I/O", "network", "average of")

@@ -21,7 +21,7 @@ from kvmha.operations.deployment.decisions import Move
 from kvmha.stack.migration import shortages
 from kvmha.stack.migration.offers import ABSENT, Fit, Offer, Offers, Running, known
 from kvmha.stack.resources.rules.objects import Objects
-from kvmha.stack.vms.firmware.desired import HOW_TO
+from kvmha.stack.vms.actions.firmware.desired import HOW_TO
 
 Reasons = list[str]
 Matrix = dict[str, dict[str, Reasons]]

@@ -19,7 +19,7 @@ from kvmha.operations.vm.move import on_node
 from kvmha.stack.migration.offers import Question
 from kvmha.stack.migration.on_node import offer
 from kvmha.stack.node_calls import vms_named
-from kvmha.stack.vms.tasks.record import gives_way
+from kvmha.stack.vms.files.tasks.record import gives_way
 
 
 def apply(

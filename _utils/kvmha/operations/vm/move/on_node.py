@@ -21,8 +21,8 @@ from kvmha.stack.resources.transition import migrations as transition_migrations
 from kvmha.stack.resources.transition import simulation, steering
 from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
 from kvmha.stack.resources.transition.transition import transition
-from kvmha.stack.vms.lock import refuse_busy, vm_locks
-from kvmha.stack.vms.vm_power import folders_in
+from kvmha.stack.vm_power import folders_in
+from kvmha.stack.vms.files.tasks.lock import refuse_busy, vm_locks
 
 
 @looks

@@ -15,8 +15,8 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.power import resume
+from kvmha.stack import vm_power
 from kvmha.stack.node_calls import vms_named
-from kvmha.stack.vms import vm_power
 
 
 def stop(

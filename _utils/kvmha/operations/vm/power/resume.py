@@ -7,9 +7,9 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.wait import pause
 from kvmha.observing.readers.incidents import RECORDS
 from kvmha.stack.node_calls import NodeContext, acts, looks
-from kvmha.stack.vms import moves, stalls
-from kvmha.stack.vms.snapshots import catalogues
-from kvmha.stack.vms.snapshots.guest import Guest
+from kvmha.stack.vms.actions import moves
+from kvmha.stack.vms.actions.snapshots.guest import Guest
+from kvmha.stack.vms.files import catalogues, stalls
 
 _IO_ERROR = "paused (I/O error)"
 _RESUMABLE = (_IO_ERROR, *(f"paused ({it})" for it in ("user", "watchdog", "unknown", "api error")))

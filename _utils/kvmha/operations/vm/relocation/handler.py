@@ -9,8 +9,8 @@ from kvmha.operations.vm.relocation import plan as relocation_plan
 from kvmha.stack.handlers import Handler
 from kvmha.stack.host.homes import housed
 from kvmha.stack.node_calls import NodeContext
-from kvmha.stack.vms import running_disks, seeds
-from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.actions import running_disks, seeds
+from kvmha.stack.vms.actions.firmware import firmware
 from kvmha.stack.vms.libvirt.blocks import Blocks
 
 

@@ -18,19 +18,20 @@ from kvmha.operations.vm.relocation import plan, resource
 from kvmha.operations.vm.restart import on_node as restart
 from kvmha.stack.host import homes, host
 from kvmha.stack.node_calls import NodeContext, lasts
-from kvmha.stack.resources.system_ties import tie
+from kvmha.stack.resources.ties import tie
 from kvmha.stack.resources.transition.proposal import no_worse_than
 from kvmha.stack.resources.transition.transition import transition
 from kvmha.stack.resources.vms import on_filesystem
 from kvmha.stack.vm_backup.take.running import Running
-from kvmha.stack.vms import folders, moves, running_disks, seeds
-from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.actions import moves, running_disks, seeds
+from kvmha.stack.vms.actions.firmware import firmware
+from kvmha.stack.vms.actions.snapshots.machine import Machine
+from kvmha.stack.vms.files import folders
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.lock import vm_lock
+from kvmha.stack.vms.files.tasks.record import DISK_MOVE
 from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import vm_lock
-from kvmha.stack.vms.snapshots.machine import Machine
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import DISK_MOVE
 
 STOPPED_SECONDS = 180.0  # after which the VM starts by itself; half of them are for the copy
 

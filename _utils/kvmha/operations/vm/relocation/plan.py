@@ -22,16 +22,17 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources import retries
 from kvmha.stack.resources.transition import steering
-from kvmha.stack.vms import folders, images, leftovers, moves, places
+from kvmha.stack.vms.actions import leftovers, moves
+from kvmha.stack.vms.actions.snapshots.guest import Guest
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.desired import build
 from kvmha.stack.vms.domain.desired_disks import seed_path
+from kvmha.stack.vms.domain.desired_firmware import EMULATED
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.firmware.desired_xml import EMULATED
-from kvmha.stack.vms.lock import unless_busy
-from kvmha.stack.vms.snapshots.format_catalogue import DELETE
-from kvmha.stack.vms.snapshots.guest import Guest
-from kvmha.stack.vms.snapshots.machine import Machine
+from kvmha.stack.vms.files import folders, images, places
+from kvmha.stack.vms.files.format_catalogue import DELETE
+from kvmha.stack.vms.files.tasks.lock import unless_busy
 
 
 def plan(here: NodeContext) -> Plan:

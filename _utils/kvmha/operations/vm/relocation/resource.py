@@ -19,14 +19,14 @@ from kvmha.model.vms import Vm
 from kvmha.stack.host import homes
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.resources import retries, storage_watch, vms
-from kvmha.stack.resources.agents import switch, system_switch
-from kvmha.stack.resources.system_ties import tie, untie
+from kvmha.stack.resources import agent_switch, retries, storage_watch, vms
+from kvmha.stack.resources.agents import switch
+from kvmha.stack.resources.ties import tie, untie
 from kvmha.stack.resources.transition import steering
 from kvmha.stack.resources.transition.proposal import Edit
 from kvmha.stack.resources.transition.transition import BUSY_SECONDS, TRIES, plain, transition
-from kvmha.stack.vms import moves
-from kvmha.stack.vms.vm_power import primitive
+from kvmha.stack.vm_power import primitive
+from kvmha.stack.vms.actions import moves
 
 _SAVE_SECONDS = 60
 
@@ -59,7 +59,7 @@ def point_running(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[],
         check()
         _point(root := cib.parse(base), spec, vm)
         text = xml_text.text_of(root)
-        if system_switch.send(runner, base, switch.Edited(text, text, (), (), (vm.resource,))):
+        if agent_switch.send(runner, base, switch.Edited(text, text, (), (), (vm.resource,))):
             return
     raise KvmhaError(f"the CIB was changed by other clients {TRIES} times", hint=DEPLOY)
 

@@ -16,16 +16,16 @@ from kvmha.model.vms import Vm
 from kvmha.operations.vm.rename.substitution import Substitution
 from kvmha.stack.host import host
 from kvmha.stack.vm_backup.format_records import SCRATCH
-from kvmha.stack.vms import desired_monitor, folders, leftovers, moves, names
+from kvmha.stack.vms.actions import leftovers, moves
+from kvmha.stack.vms.domain import desired_monitor, overlays
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.desired import build
 from kvmha.stack.vms.domain.desired_disks import RECORD as DISKS
-from kvmha.stack.vms.format_image import identify
+from kvmha.stack.vms.domain.format_image import identify
+from kvmha.stack.vms.files import catalogues, folders, names
+from kvmha.stack.vms.files.names import Rename
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.dry_run import refusal
-from kvmha.stack.vms.names import Rename
-from kvmha.stack.vms.snapshots import catalogues
 
 _LARGEST_HEADER = 2 * MIB  # one cluster of qcow2
 

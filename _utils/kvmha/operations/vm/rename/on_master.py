@@ -16,7 +16,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm.relocation.on_node import link_tpm
 from kvmha.operations.vm.rename.on_node import plan_rename, refuse_defined, rename
 from kvmha.stack.node_calls import vm_named
-from kvmha.stack.vms.names import HOW_TO
+from kvmha.stack.vms.files.names import HOW_TO
 
 
 def apply(

@@ -19,10 +19,10 @@ from kvmha.stack.resources import retries
 from kvmha.stack.resources.transition import simulation
 from kvmha.stack.resources.transition.proposal import Edit, no_worse_than
 from kvmha.stack.resources.transition.transition import plain, transition
-from kvmha.stack.vms import lock
+from kvmha.stack.vms.files.names import Rename
+from kvmha.stack.vms.files.pending_adoption import DEFINITIONS
+from kvmha.stack.vms.files.tasks import lock
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.names import Rename
-from kvmha.stack.vms.pending_adoption import DEFINITIONS
 
 _STATUS = "salt-run kvmha.status"
 

@@ -29,8 +29,8 @@ from kvmha.stack.resources.transition import consequences, hanging, services, si
 from kvmha.stack.resources.transition.consequences import Consequence
 from kvmha.stack.resources.transition.proposal import no_worse_than
 from kvmha.stack.resources.transition.transition import plain, transition
-from kvmha.stack.vms import lock
-from kvmha.stack.vms.vm_power import cut_power
+from kvmha.stack.vm_power import cut_power
+from kvmha.stack.vms.files.tasks import lock
 
 
 @looks

@@ -27,6 +27,7 @@ from kvmha.operations.vm.restore.survey import (
     survey,
     xml_path,
 )
+from kvmha.stack import vm_power
 from kvmha.stack.disks import blockdev, disk_io
 from kvmha.stack.host import room
 from kvmha.stack.migration.on_node import check_start
@@ -36,15 +37,14 @@ from kvmha.stack.vm_backup.desired_domain import entry_note, with_new_generation
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.store.losses import record_loss
 from kvmha.stack.vm_backup.transfer.load import Damaged, load, verify
-from kvmha.stack.vms import vm_power
-from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.actions import cdrom_boot
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired_disks import FINISHED
-from kvmha.stack.vms.firmware.state import FirmwareState
-from kvmha.stack.vms.lock import refuse_busy
-from kvmha.stack.vms.tasks.record import RESTORE
-from kvmha.stack.vms.tasks.tasks import Task, running
-from kvmha.stack.vms.vm_disks import note_install
+from kvmha.stack.vms.files.firmware_state import FirmwareState
+from kvmha.stack.vms.files.tasks.lock import refuse_busy
+from kvmha.stack.vms.files.tasks.record import RESTORE
+from kvmha.stack.vms.files.tasks.tasks import Task, running
+from kvmha.stack.vms.files.vm_disks import note_install
 from kvmha.upgrades.vm_backups import FIRMWARE_DRAFT
 
 _FREEING_SECONDS = 120.0

@@ -16,12 +16,12 @@ from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually, pause
 from kvmha.operations.vm.restore import volumes
 from kvmha.operations.vm.restore.survey import Restore
+from kvmha.stack import vm_power
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import retries
-from kvmha.stack.vms import vm_power
-from kvmha.stack.vms.processes import guests
-from kvmha.stack.vms.tasks.tasks import Task
+from kvmha.stack.vms.files.tasks.tasks import Task
+from kvmha.stack.vms.libvirt.processes import guests
 
 _POLL_SECONDS, _UNLOCK_SECONDS = 5.0, 15.0
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")

@@ -21,13 +21,13 @@ from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vm_backup import desired_domain
 from kvmha.stack.vm_backup.format_records import SavedDisk
 from kvmha.stack.vm_backup.store.source import Backup, find, require_name
-from kvmha.stack.vms import claims, moves, vm_disks
+from kvmha.stack.vms.actions import moves
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired import complete
 from kvmha.stack.vms.domain.desired_disks import unwritten
-from kvmha.stack.vms.firmware.desired_xml import store_name, store_path
-from kvmha.stack.vms.names import require_renamed
-from kvmha.stack.vms.snapshots import catalogues
+from kvmha.stack.vms.domain.desired_firmware import store_name, store_path
+from kvmha.stack.vms.files import catalogues, claims, vm_disks
+from kvmha.stack.vms.files.names import require_renamed
 
 _VERSION = 1
 _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or @device!='disk')]"

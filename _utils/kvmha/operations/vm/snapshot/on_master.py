@@ -18,8 +18,8 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.snapshot import on_node
 from kvmha.stack.node_calls import vm_named
-from kvmha.stack.vms.snapshots import listing
-from kvmha.stack.vms.snapshots.checks import require_name
+from kvmha.stack.vms.actions.snapshots import listing
+from kvmha.stack.vms.actions.snapshots.checks import require_name
 
 _COLUMNS = ("vm", "snapshot", "state", "taken", "size", "quiesced", "description")
 

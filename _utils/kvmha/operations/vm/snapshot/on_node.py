@@ -10,19 +10,21 @@ from kvmha.core import values
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.model.rule_helpers import known
+from kvmha.stack import vm_power
 from kvmha.stack.host import host
 from kvmha.stack.migration.on_node import check_start
 from kvmha.stack.node_calls import NodeContext, acts, lasts, looks
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import freezes, vm_power
+from kvmha.stack.vms.actions.snapshots import checks, snapshots
+from kvmha.stack.vms.actions.snapshots.guest import Guest
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain import overlays
-from kvmha.stack.vms.lock import refuse_busy, vm_lock
-from kvmha.stack.vms.snapshots import catalogues, checks, snapshots
-from kvmha.stack.vms.snapshots.format_catalogue import CREATE, DELETE, Usage
-from kvmha.stack.vms.snapshots.guest import Guest
-from kvmha.stack.vms.snapshots.machine import Machine
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import MERGE
+from kvmha.stack.vms.files import catalogues
+from kvmha.stack.vms.files.format_catalogue import CREATE, DELETE, Usage
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.lock import refuse_busy, vm_lock
+from kvmha.stack.vms.files.tasks.record import MERGE
+from kvmha.stack.vms.libvirt import freezes
 
 
 @looks

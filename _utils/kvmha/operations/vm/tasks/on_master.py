@@ -18,7 +18,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm.move import on_node as vm_move
 from kvmha.operations.vm.tasks import on_node
 from kvmha.stack.node_calls import vm_named, vms_named
-from kvmha.stack.vms.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, Record
+from kvmha.stack.vms.files.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, Record
 
 _COLUMNS = ("VM", "task", "node", "user", "began", "state", "")
 _ANY = Focus(any_node=True)

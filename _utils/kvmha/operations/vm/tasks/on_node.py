@@ -10,12 +10,11 @@ from kvmha.core.values import is_file_name
 from kvmha.core.wait import eventually
 from kvmha.stack.node_calls import NodeContext, acts, lasts, looks
 from kvmha.stack.storage import answers
+from kvmha.stack.vm_backup.backup_state import jobs
 from kvmha.stack.vm_backup.on_node import clean_up
-from kvmha.stack.vms import lock
-from kvmha.stack.vms.backup_state import jobs
+from kvmha.stack.vms.files.tasks import lock, tasks
+from kvmha.stack.vms.files.tasks.record import DONE, Record, busy, is_blocking
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import DONE, Record, busy, is_blocking
 
 
 @looks
@@ -38,7 +37,7 @@ def cancel(here: NodeContext, mount: str, task: Record) -> str:
 @acts
 def end_installer(here: NodeContext, mount: str, vm: str) -> None:
     """Give up the interrupted installation of ``vm``."""
-    from kvmha.stack.vms.install.install import abandon  # noqa: PLC0415 - ADR 80
+    from kvmha.stack.vms.actions.install.install import abandon  # noqa: PLC0415 - ADR 80
 
     abandon(Libvirt(here.runner, here.uri), Path(_folder(here, mount, vm)), here.node)
 

@@ -25,8 +25,7 @@ from kvmha.stack.disks.format_written import RECORD, Written
 from kvmha.stack.host.homes import housed
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources import system_removal as removal
+from kvmha.stack.resources import apply, removal
 from kvmha.stack.resources.desired import without
 from kvmha.stack.resources.lvm import identity, resources
 from kvmha.stack.storage.growth.layers import physical_volumes
@@ -200,7 +199,7 @@ def plan_removal(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
     desired = volume(spec, name)
     resource = Plan()
     if pacemaker.query(runner) is not None:
-        resource = resources_system.plan(runner, without(resources(desired)))
+        resource = apply.plan(runner, without(resources(desired)))
     plan = lvm_desired.plan_removal(
         spec, desired, read(runner).volume(desired.name), managed=bool(resource)
     )
@@ -224,7 +223,7 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
     if any(change.address.startswith("cib:") for change in plan.changes):
         clone, primitive = resources(desired)
         removal.stop(runner, clone if desired.shared else primitive)
-        resources_system.apply(runner, without(resources(desired)))
+        apply.apply(runner, without(resources(desired)))
         # That took its time: the name has to lead to the same volume still.
         lvm_desired.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)
     if any(change.address.startswith("lv:") for change in plan.changes):

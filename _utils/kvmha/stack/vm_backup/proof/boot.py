@@ -25,15 +25,15 @@ from kvmha.stack.vm_backup.proof.desired import isolate
 from kvmha.stack.vm_backup.store.source import Backup
 from kvmha.stack.vm_backup.transfer.load import Layer
 from kvmha.stack.vm_backup.transfer.nbd import Options, served
-from kvmha.stack.vms import images
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired import QEMU_LOGS, domain_uuid
-from kvmha.stack.vms.firmware.desired_xml import TPMS, store_name
+from kvmha.stack.vms.domain.desired_firmware import TPMS, store_name
+from kvmha.stack.vms.files import images
+from kvmha.stack.vms.files.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS, Task
 from kvmha.stack.vms.libvirt import selinux
 from kvmha.stack.vms.libvirt.client import PROOF, Libvirt
-from kvmha.stack.vms.processes import guest_processes
-from kvmha.stack.vms.tasks.child import Advance
-from kvmha.stack.vms.tasks.tasks import STALL_SECONDS, Task
+from kvmha.stack.vms.libvirt.processes import guest_processes
 
 # Where AppArmor and SELinux expect disks, and sockets.
 SCRATCH, SOCKETS = Path("/var/lib/libvirt/images"), Path("/run/libvirt")

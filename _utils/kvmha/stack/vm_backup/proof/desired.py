@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from kvmha.stack.vm_backup import desired_domain
+from kvmha.stack.vms.domain import desired_firmware as firmware
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired_hardware import add_agent_channel
+from kvmha.stack.vms.domain.desired_installer import log_console
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.firmware import desired_xml as firmware
-from kvmha.stack.vms.install.desired import log_console
 
 _UNWANTED = (
     "on_poweroff | on_reboot | on_crash | metadata | devices/interface | devices/watchdog"

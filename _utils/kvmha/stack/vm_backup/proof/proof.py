@@ -24,10 +24,10 @@ from kvmha.stack.vm_backup.store.losses import record_loss
 from kvmha.stack.vm_backup.store.source import Backup, find
 from kvmha.stack.vm_backup.transfer.load import Damaged, verify
 from kvmha.stack.vms.domain.defaults import size_of
+from kvmha.stack.vms.files.tasks.lock import refuse_busy
+from kvmha.stack.vms.files.tasks.tasks import Task, running
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import refuse_busy
-from kvmha.stack.vms.processes import guest_processes
-from kvmha.stack.vms.tasks.tasks import Task, running
+from kvmha.stack.vms.libvirt.processes import guest_processes
 
 # The host's spare memory at the boot, and later, when QEMU has taken its own share.
 _RESERVE, _LAST_RESERVE = 256 * MIB, 64 * MIB

@@ -25,7 +25,7 @@ from kvmha.stack.vm_backup.format_records import Manifest
 from kvmha.stack.vm_backup.store import source, store
 from kvmha.stack.vm_backup.store.shelf import Shelf, Stored
 from kvmha.stack.vm_backup.transfer.load import damage_mark
-from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.child import Advance
 
 DRAFTS, _REMOVED = ".partial", ".removed-"
 CONTACT_SECONDS = 30.0  # the limit where giving up loses no work

@@ -19,7 +19,7 @@ from kvmha.stack.vm_backup.format_records import Manifest
 from kvmha.stack.vm_backup.store import source, store
 from kvmha.stack.vm_backup.store.directory import DRAFTS, once_closed, require_private
 from kvmha.stack.vm_backup.transfer import stream
-from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.child import Advance
 
 _SUMS, _NAME = "SHA256SUMS", "%Y%m%dT%H%M%SZ"
 SMB_STATISTICS = Path("/proc/fs/cifs/Stats")

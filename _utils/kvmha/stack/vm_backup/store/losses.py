@@ -11,8 +11,8 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.stack.vm_backup.format_records import BACKUP, Attempt
 from kvmha.stack.vm_backup.store import directory, store
-from kvmha.stack.vms.lock import vm_lock
-from kvmha.stack.vms.tasks.child import in_child
+from kvmha.stack.vms.files.tasks.child import in_child
+from kvmha.stack.vms.files.tasks.lock import vm_lock
 
 
 def record_loss(cluster: ClusterSpec, name: str) -> None:

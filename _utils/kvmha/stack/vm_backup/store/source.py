@@ -23,9 +23,9 @@ from kvmha.stack.vm_backup.format_records import Identity, Manifest, SavedDisk
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.transfer.load import Damaged, Layer, damage_mark
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.firmware.desired_xml import store_path
-from kvmha.stack.vms.format_image import HEADER, identify, qcow2_header
-from kvmha.stack.vms.tasks.child import Advance, in_child
+from kvmha.stack.vms.domain.desired_firmware import store_path
+from kvmha.stack.vms.domain.format_image import HEADER, identify, qcow2_header
+from kvmha.stack.vms.files.tasks.child import Advance, in_child
 
 _XML, _FIRMWARE = "domain.xml", "firmware/"
 _NAME = r"\w[\w.-]*"

@@ -23,9 +23,10 @@ from kvmha.stack.vm_backup.take import format_libvirt, images
 from kvmha.stack.vm_backup.take.format_libvirt import Disk
 from kvmha.stack.vm_backup.take.images import Instant, Source
 from kvmha.stack.vm_backup.transfer.nbd import over_nbd
-from kvmha.stack.vms import bitmaps, freezes
+from kvmha.stack.vms.actions import bitmaps
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.overlays import target_of
+from kvmha.stack.vms.libvirt import freezes
 from kvmha.stack.vms.libvirt.client import Libvirt
 
 # libvirt has a private folder for each domain here; AppArmor and SELinux let QEMU listen in it.

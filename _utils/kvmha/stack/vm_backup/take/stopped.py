@@ -22,7 +22,7 @@ from kvmha.stack.vm_backup.take.format_libvirt import Disk
 from kvmha.stack.vm_backup.take.images import Instant, Source
 from kvmha.stack.vm_backup.transfer.nbd import Options
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.guard import chains, guard
+from kvmha.stack.vms.files.guard import chains, guard
 
 _STARTS = "//lrm_resource[@id=$id]/*[@operation!='monitor']/@transition-key"
 

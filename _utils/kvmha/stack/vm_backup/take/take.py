@@ -30,13 +30,13 @@ from kvmha.stack.vm_backup.take.images import Source
 from kvmha.stack.vm_backup.take.running import Running
 from kvmha.stack.vm_backup.transfer import save
 from kvmha.stack.vms.domain.overlays import base_of
-from kvmha.stack.vms.firmware.state import FirmwareState, default_store, store_of
-from kvmha.stack.vms.guard import guard
-from kvmha.stack.vms.lock import refuse_busy
-from kvmha.stack.vms.snapshots import layers
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.child import Advance, in_child
-from kvmha.stack.vms.tasks.tasks import Cancelled, Task
+from kvmha.stack.vms.files import layers
+from kvmha.stack.vms.files.firmware_state import FirmwareState, default_store, store_of
+from kvmha.stack.vms.files.guard import guard
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.child import Advance, in_child
+from kvmha.stack.vms.files.tasks.lock import refuse_busy
+from kvmha.stack.vms.files.tasks.tasks import Cancelled, Task
 
 R = TypeVar("R")
 _INCREMENTALS = "docs/how-to/vm-backups.md#get-incremental-backups"

@@ -17,8 +17,8 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.vm_backup.format_records import BACKUP
 from kvmha.stack.vm_backup.slots import Slots
 from kvmha.stack.vm_backup.take.running import Running
-from kvmha.stack.vms.tasks.record import CLONE
-from kvmha.stack.vms.tasks.tasks import Task
+from kvmha.stack.vms.files.tasks.record import CLONE
+from kvmha.stack.vms.files.tasks.tasks import Task
 
 _POLL_SECONDS = 5
 _DONE = {BACKUP: "backed up", CLONE: "cloned"}

@@ -17,9 +17,9 @@ from kvmha.core.values import MIB
 from kvmha.stack.vm_backup.transfer import nbd, stream
 from kvmha.stack.vm_backup.transfer.clusters import SPAN, Clusters, extents_of, pieces, units
 from kvmha.stack.vm_backup.transfer.format_qcow2 import LARGEST, Layout, Malformed, Reader
-from kvmha.stack.vms.guard import guard
-from kvmha.stack.vms.tasks.child import Advance
-from kvmha.stack.vms.tasks.tasks import Task
+from kvmha.stack.vms.files.guard import guard
+from kvmha.stack.vms.files.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.tasks import Task
 
 _Write = Callable[[int, memoryview], None]
 _FLUSH_BYTES, _ZERO_BYTES = 32 * MIB, 16 * MIB

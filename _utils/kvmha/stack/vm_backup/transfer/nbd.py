@@ -23,8 +23,8 @@ from kvmha.core.values import MIB
 from kvmha.core.wait import eventually
 from kvmha.stack.host.room import NoRoom
 from kvmha.stack.vm_backup.transfer.clusters import SPAN, Extent, Extents, pieces
-from kvmha.stack.vms.guard import guard
-from kvmha.stack.vms.tasks.tasks import STALL_SECONDS
+from kvmha.stack.vms.files.guard import guard
+from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS
 
 Options = guard.Options
 _EXPORT_NAME, _STRUCTURED_REPLY, _SET_META_CONTEXT = 1, 8, 10  # options

@@ -24,8 +24,8 @@ from kvmha.stack.vm_backup.transfer.clusters import (
 )
 from kvmha.stack.vm_backup.transfer.format_qcow2 import LARGEST, Layout
 from kvmha.stack.vm_backup.transfer.nbd import Client, Options
-from kvmha.stack.vms.tasks.child import Advance
-from kvmha.stack.vms.tasks.tasks import Task
+from kvmha.stack.vms.files.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.tasks import Task
 
 _ALLOCATION, _IS_ZERO = "base:allocation", 2
 _SAMPLE = 4096

@@ -15,7 +15,7 @@ from typing import BinaryIO
 from kvmha.core import files
 from kvmha.core.values import MIB
 from kvmha.core.wait import pause
-from kvmha.stack.vms.tasks.child import Advance
+from kvmha.stack.vms.files.tasks.child import Advance
 
 Progress = Callable[[int], None]  # takes the bytes that are done since its last call
 _BATCH = 4 * MIB  # NFS has the server commit each one

@@ -21,24 +21,24 @@ from kvmha.model.domain import Domain
 from kvmha.model.vms import Vm
 from kvmha.model.vms.disks import Disk
 from kvmha.stack.disks import disk_sources
-from kvmha.stack.vms import desired_monitor
-from kvmha.stack.vms.cdrom import desired as cdrom
 from kvmha.stack.vms.domain import (
     defaults,
     desired_disks,
     desired_hardware,
     desired_label,
+    desired_monitor,
     generation,
     merge,
     overlays,
     pci,
 )
+from kvmha.stack.vms.domain import desired_cdrom as cdrom
 from kvmha.stack.vms.domain import desired_xml as domain_desired_xml
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_firmware import in_folder
+from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.domain.hardware import Offers, recorded
 from kvmha.stack.vms.domain.identity import identified
-from kvmha.stack.vms.firmware.desired_xml import in_folder
-from kvmha.stack.vms.format_image import Image
 
 QEMU_LOGS = "/var/log/libvirt/qemu"
 _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")

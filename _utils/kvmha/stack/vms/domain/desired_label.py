@@ -13,7 +13,7 @@ from kvmha.model.vms import Vm
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.hardware import Offers
-from kvmha.stack.vms.libvirt.migration_default import needs_label
+from kvmha.stack.vms.domain.migration_default import needs_label
 
 _CATEGORIES = 1024
 

@@ -12,8 +12,8 @@ from lxml import etree
 from kvmha.core import values, xml_text
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.stack.vms.cdrom import desired as cdrom
 from kvmha.stack.vms.domain import defaults, match, merge, overlays, pci, updates
+from kvmha.stack.vms.domain import desired_cdrom as cdrom
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired_disks import SEED
 

@@ -10,10 +10,10 @@ from typing import Any
 from kvmha.core import values
 from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.vms.domain import desired_firmware as firmware
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.firmware import desired_xml as firmware
 
 VOLUME = re.compile(r"/dev/(?!disk/|mapper/|dm-)([^/]+/[^/]+)\Z")
 # Where parts of a domain may be, beside the cluster's filesystems: of other files no node tells.

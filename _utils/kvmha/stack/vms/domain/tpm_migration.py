@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import migration_default
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.hardware import Offers, recorded
-from kvmha.stack.vms.libvirt import migration_default
 
 HOW_TO = "docs/how-to/uefi-and-tpm.md#migrate-live"
 _MIGRATES = "migrates"

@@ -13,8 +13,8 @@ from typing import NamedTuple
 from lxml import etree
 
 from kvmha.core.xml_text import select
-from kvmha.stack.vms.cdrom.desired import drive_of, medium_in
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_cdrom import drive_of, medium_in
 from kvmha.stack.vms.domain.desired_disks import SEED
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.merge import merge, owned

@@ -9,13 +9,13 @@ from contextlib import suppress
 
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
 from kvmha.core.wait import pause
-from kvmha.stack.vms import stalls
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.domain.migration_blockers import version_in
+from kvmha.stack.vms.files import stalls
 from kvmha.stack.vms.libvirt import format_virsh
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.format_virsh import Block
-from kvmha.stack.vms.libvirt.migration_blockers import version_in
 
 OnBytes = Callable[[int, int], None]  # takes how many are done, and of how many
 _LONGEST_PAUSE = 2.0  # seconds between polls

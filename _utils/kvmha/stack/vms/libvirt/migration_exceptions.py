@@ -14,8 +14,8 @@ from kvmha.stack.host.homes import wanted
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import tpm_migration
+from kvmha.stack.vms.domain.migration_default import has_fixed_label, needs_label
 from kvmha.stack.vms.libvirt import selinux
-from kvmha.stack.vms.libvirt.migration_default import has_fixed_label, needs_label
 
 _LOOK_SECONDS = 10.0
 _OWN_LABEL = "seclabel[not(@model != 'selinux')]"

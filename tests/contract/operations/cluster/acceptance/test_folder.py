@@ -16,10 +16,10 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.acceptance_vm import NAME, with_acceptance_vm
 from kvmha.stack.pillar.document import digest
-from kvmha.stack.vms import leftovers
+from kvmha.stack.vms.actions import leftovers
 from tests.conftest import ROOT
+from tests.contract.stack.vms.files.vm_disks.conftest import GRAINS
 from tests.contract.stack.vms.libvirt.test_client import private_libvirtd, virsh
-from tests.contract.stack.vms.vm_disks.conftest import GRAINS
 
 __all__ = ["private_libvirtd"]
 

@@ -21,8 +21,7 @@ from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.stack.host import host
 from kvmha.stack.pacemaker import archive, pacemaker
 from kvmha.stack.pillar import load, load_part
-from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import apply, desired
 from tests.support.real.cluster_of_one import CONF, Inside, started
 
 MASTER, NODE, STRANGER = (rsa.generate_private_key(65537, 2048) for _ in range(3))
@@ -131,9 +130,7 @@ def cluster(example):
     cib["constraints"] = [{"id": "b-last", "kind": "order", "first": "vm-a", "then": "vm-b"}]
     with started() as pid:
         node, here = Inside(pid), NodeConfig(load(example("lab")), "ha-host1", "/none", {"fake"})
-        resources_system.apply(
-            node, desired.of_words(load_part({"cib": cib}).cib, unmanaged="keep")
-        )
+        apply.apply(node, desired.of_words(load_part({"cib": cib}).cib, unmanaged="keep"))
         pacemaker.settle(node, 120)
         yield node, here, {"cib": collect(node, here).objects["cib"]}
 

@@ -23,7 +23,7 @@ from kvmha.stack.node_calls import Minion, NodeContext
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document, merge, watchdog_wait
 from kvmha.stack.pillar import load
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources.desired import build
 from tests.contract.stack.fencing.test_fencing import NODES, WATCHDOG
 from tests.contract.stack.fencing.test_sbd_resource import loop_device, wait_for

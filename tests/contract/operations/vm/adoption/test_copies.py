@@ -15,10 +15,10 @@ from kvmha.operations.vm.adoption.transfer import Transfer
 from kvmha.stack.host import room
 from kvmha.stack.pillar import load
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.files.pending_adoption import RECORD
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.record import ADOPTION
 from kvmha.stack.vms.libvirt.blocks import Blocks
-from kvmha.stack.vms.pending_adoption import RECORD
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.record import ADOPTION
 from tests.support.real import disks, libvirtd, two_libvirts
 
 DOMAIN = """<domain type="qemu"><name>{}</name><memory unit="MiB">32</memory>

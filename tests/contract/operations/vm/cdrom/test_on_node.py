@@ -17,17 +17,16 @@ from kvmha.operations.vm.tasks.on_node import end_installer
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
-from kvmha.stack.resources.agents.system_install import install
+from kvmha.stack.resources.agent_install import install
 from kvmha.stack.storage import answers
-from kvmha.stack.vms import lock, suspension
-from kvmha.stack.vms.cdrom import cdrom_boot
+from kvmha.stack.vms.actions import cdrom_boot, suspension
+from kvmha.stack.vms.actions.definition import definition, live_changes, offers, vlans
+from kvmha.stack.vms.actions.install import install as install_install
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import system_definition, system_live, system_offers, system_vlans
-from kvmha.stack.vms.install import install as install_install
+from kvmha.stack.vms.files.tasks import lock, tasks
+from kvmha.stack.vms.files.vm_disks import awaits_installer
 from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.vm_disks import awaits_installer
-from tests.contract.stack.vms.test_running_disks import MINION
+from tests.contract.stack.vms.actions.test_running_disks import MINION
 from tests.support import installer_cd
 from tests.support.real.libvirtd import QEMU_CONF, private
 
@@ -51,15 +50,15 @@ class Host:
 
     def deploy(self, minion=MINION) -> str:
         spec = self.here.cluster
-        done = system_definition.apply(Runner(), minion, spec, spec.vms[0], None, live=False)
-        changed = system_live.apply(Runner(), self.libvirt, spec, "ha-host1", None)
+        done = definition.apply(Runner(), minion, spec, spec.vms[0], None, live=False)
+        changed = live_changes.apply(Runner(), self.libvirt, spec, "ha-host1", None)
         self.has_no_drift(minion)
         return f"{done.text()}\n{changed.text()}"
 
     def has_no_drift(self, minion=MINION) -> None:
         spec = self.here.cluster
-        assert system_definition.plan(Runner(), minion, spec, spec.vms[0], live=False).changes == ()
-        assert system_definition.pending(Runner(), spec, planned=True) == {}
+        assert definition.plan(Runner(), minion, spec, spec.vms[0], live=False).changes == ()
+        assert definition.pending(Runner(), spec, planned=True) == {}
 
     def run(self, *argv: str) -> str:
         pid = (self.daemon / "pid").read_text()
@@ -111,10 +110,10 @@ def one(daemon, example, changed, tmp_path, monkeypatch):
     for name in ("a.iso", "b.iso"):
         (one.isos / name).write_bytes(installer_cd.image())
     monkeypatch.setattr(host, "type_at", lambda _: "ocfs2")
-    monkeypatch.setattr(system_offers, "gather", lambda *_: {})
+    monkeypatch.setattr(offers, "gather", lambda *_: {})
     monkeypatch.setattr(answers, "before_reading", lambda *_: None)
-    monkeypatch.setattr(system_vlans, "require", lambda *_: None)
-    for module in (system_definition, install_install):
+    monkeypatch.setattr(vlans, "require", lambda *_: None)
+    for module in (definition, install_install):
         monkeypatch.setattr(module, "Libvirt", lambda _: one.libvirt)
     yield one
     one.cut_power()

@@ -18,14 +18,14 @@ from kvmha.stack.host.room import NoRoom
 from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar import load
 from kvmha.stack.vm_backup.take import running
-from kvmha.stack.vms import images
-from kvmha.stack.vms.domain import system_definition
-from kvmha.stack.vms.lock import ask_to_end
-from kvmha.stack.vms.snapshots import snapshots
-from kvmha.stack.vms.snapshots.machine import Machine
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.actions.definition import definition
+from kvmha.stack.vms.actions.snapshots import snapshots
+from kvmha.stack.vms.actions.snapshots.machine import Machine
+from kvmha.stack.vms.files import images
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.lock import ask_to_end
 from tests.contract.operations.vm.snapshot.test_on_node import BASES, write
-from tests.contract.stack.vms.test_running_disks import MINION
+from tests.contract.stack.vms.actions.test_running_disks import MINION
 from tests.support.backup_site import run
 from tests.support.real.snapshot_site import opened
 
@@ -99,7 +99,7 @@ def test_a_running_vm_is_copied_at_one_instant_and_its_clone_runs_beside_it(site
     assert (sectors(folder), leftovers(site)) == ({1}, [])
 
     spec = load(site.pillar | {"vms": [site.vm, done.entry]})
-    assert not system_definition.plan(Runner(), MINION, spec, spec.vms[1], live=False).text()
+    assert not definition.plan(Runner(), MINION, spec, spec.vms[1], live=False).text()
     site.blocks.run("create", str(folder / "web2.xml"), "--paused")
     site.blocks.run("destroy", "web2")
     assert site.blocks.run("domid", "web1") == before

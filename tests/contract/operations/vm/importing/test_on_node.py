@@ -16,9 +16,9 @@ from kvmha.core.values import MIB
 from kvmha.operations.vm.importing import on_node, reader, source
 from kvmha.operations.vm.importing.desired import Request
 from kvmha.stack.host import room
-from kvmha.stack.vms import images, lock
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files import images
+from kvmha.stack.vms.files.tasks import lock, tasks
 from tests.support.real import disks
 from tests.support.real.exported_vms import (
     BOOTS_DATA,

@@ -16,7 +16,7 @@ from kvmha.core.values import MIB, SECTOR, rounded_up
 from kvmha.operations.vm.importing import package as importing_package
 from kvmha.operations.vm.importing import source
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import images
+from kvmha.stack.vms.files import images
 from tests.support.real import disks
 from tests.support.real.exported_vms import Importer, manifest, ova
 

@@ -14,11 +14,11 @@ from kvmha.jobs.salt_adapter.states import converged
 from kvmha.operations.vm.restore import on_node as restores
 from kvmha.operations.vm.restore.survey import Request
 from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack import vm_power
 from kvmha.stack.host import room
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.take.take import back_up
-from kvmha.stack.vms import vm_power
-from kvmha.stack.vms.domain import system_definition
+from kvmha.stack.vms.actions.definition import definition
 from lab import linux_guest
 from tests.conftest import ROOT
 from tests.contract.operations.vm.relocation_site import MINION, NODE, RESTART, opened
@@ -42,9 +42,7 @@ def test_a_vm_with_a_seed_and_a_snapshot_keeps_running(site):
     qemu, byte = site.qemu(), site.byte
     site.edit()
     here = site.here  # until it has moved, all commands find the VM where it is
-    assert not system_definition.plan(
-        site.runner, MINION, here.cluster, here.vm("web1"), live=False
-    )
+    assert not definition.plan(site.runner, MINION, here.cluster, here.vm("web1"), live=False)
     snapshots.create(here, "web1", "before")
     site.write()
 
@@ -137,9 +135,7 @@ def test_obstacles_are_refused_and_no_empty_disk_is_made(site, monkeypatch):
         site.pillar, "storage", {"filesystems": site.pillar["storage"]["filesystems"][:1]}
     )
     with pytest.raises(Refused, match="that filesystem again"):
-        system_definition.plan(
-            site.runner, MINION, site.here.cluster, site.here.vm("web1"), live=False
-        )
+        definition.plan(site.runner, MINION, site.here.cluster, site.here.vm("web1"), live=False)
 
 
 @pytest.mark.slow
@@ -231,4 +227,4 @@ def test_a_linux_guest_takes_its_virtio_seed_from_the_new_folder(site, monkeypat
     site.deploy()
     assert site.qemu() == qemu and not site.folders[1].exists()
     assert f"{site.home}/seed.iso" in site.blocks.run("domblklist", "web1")
-    assert not system_definition.pending(site.runner, site.here.cluster)
+    assert not definition.pending(site.runner, site.here.cluster)

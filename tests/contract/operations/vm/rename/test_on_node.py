@@ -12,14 +12,14 @@ from kvmha.operations.vm.rename.on_node import plan_rename, rename
 from kvmha.operations.vm.restore import on_node as restores
 from kvmha.operations.vm.restore.survey import Request
 from kvmha.operations.vm.snapshot import on_node as snapshots
+from kvmha.stack import vm_power
 from kvmha.stack.handlers.waiting_vms import without_xml
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.vm_backup import on_node as backups
 from kvmha.stack.vm_backup.take.take import back_up
-from kvmha.stack.vms import vm_power
+from kvmha.stack.vms.actions.definition import definition
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import overlays
-from kvmha.stack.vms.domain import system_definition as vm_domain
 from tests.contract.operations.vm.relocation_site import MINION, opened
 
 pytestmark = [pytest.mark.timeout(1800), pytest.mark.filterwarnings("ignore:.*fork")]
@@ -49,8 +49,8 @@ def assert_renamed(site, byte: int) -> None:
     here = site.here
     assert not site.folders[0].exists() and not plan_rename(here, "wiki")
     assert not resources.plan(site.runner, site._cib()).changes
-    assert not vm_domain.plan(site.runner, MINION, here.cluster, here.vm("wiki"), live=False)
-    assert not vm_domain.pending(site.runner, here.cluster)
+    assert not definition.plan(site.runner, MINION, here.cluster, here.vm("wiki"), live=False)
+    assert not definition.pending(site.runner, here.cluster)
     root = domain.parse((site.folders[0].with_name("wiki") / "wiki.xml").read_text())
     disk = overlays.file_of(root.find("devices/disk"))
     site.runner.run(["qemu-io", "-r", "-U", disk, "-c", f"read -P {byte} 0 512"])
@@ -82,7 +82,7 @@ def test_a_rename_is_killed_after_each_step_and_restarts_the_vm_once(site, monke
     while plan_rename(site.here, "wiki"):
         here = site.here
         with pytest.raises(Refused, match="rename_vm wiki"):
-            vm_domain.plan(site.runner, MINION, here.cluster, here.vm("wiki"), live=False)
+            definition.plan(site.runner, MINION, here.cluster, here.vm("wiki"), live=False)
         if "wiki" not in site.blocks.run("list", "--name"):
             with pytest.raises(Refused, match="still has the name web1"):
                 without_xml(site.runner, here.cluster)

@@ -9,9 +9,9 @@ from kvmha.core.wait import eventually
 from kvmha.operations.vm.restart import on_node as restart
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired, retries
-from kvmha.stack.resources import system_apply as resources
-from tests.contract.stack.resources.test_system_removal import Reading
+from tests.contract.stack.resources.test_removal import Reading
 from tests.support.real.cluster_of_one import Inside, started
 from tests.support.real.simulated import Simulated
 

@@ -24,8 +24,8 @@ from kvmha.stack.handlers import waiting_vms
 from kvmha.stack.host.processes import handles, link, processes
 from kvmha.stack.vm_backup.transfer import load as transfer_load
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.tasks.record import RESTORE
-from kvmha.stack.vms.tasks.tasks import running
+from kvmha.stack.vms.files.tasks.record import RESTORE
+from kvmha.stack.vms.files.tasks.tasks import running
 from tests.contract.operations.vm.restore.test_on_node import FULL, WEB1, data_of, deployed, rebuild  # noqa: F401
 from tests.support.real import disks
 from tests.support.real.saved_vms import after_each
@@ -102,7 +102,7 @@ def test_the_stop_of_its_volume_makes_a_restore_close_it(site, changed, tmp_path
 def test_a_restore_waits_for_no_change_of_the_cib_while_it_writes(site, monkeypatch):
     events, hours = [], itertools.count(step=3600)
     monkeypatch.setattr(volumes, "time", SimpleNamespace(time=lambda: next(hours)))
-    monkeypatch.setattr("kvmha.stack.vms.tasks.tasks._CHECK_SECONDS", 0)
+    monkeypatch.setattr("kvmha.stack.vms.files.tasks.tasks._CHECK_SECONDS", 0)
     monkeypatch.setattr(volumes, "_volumes", lambda *_: ["lv-vg-a"])
     monkeypatch.setattr(volumes, "transition", lambda *_: events.append("change"))
     after_each(monkeypatch, on_node, "load", lambda: events.append("write"))

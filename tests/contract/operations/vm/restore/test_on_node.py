@@ -14,13 +14,13 @@ from kvmha.core.plan import Disruption
 from kvmha.operations.vm.restore import stop
 from kvmha.stack.host import host
 from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vms.actions.definition import definition
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import system_definition as domain_system
 from kvmha.stack.vms.domain.desired import domain_uuid
 from kvmha.stack.vms.domain.identity import derived_mac
-from kvmha.stack.vms.snapshots import catalogues
-from kvmha.stack.vms.snapshots.format_catalogue import Catalogue, Saved
-from kvmha.stack.vms.vm_disks import note_install
+from kvmha.stack.vms.files import catalogues
+from kvmha.stack.vms.files.format_catalogue import Catalogue, Saved
+from kvmha.stack.vms.files.vm_disks import note_install
 from tests.support.real import disks
 from tests.support.real.disks import MIB, run
 from tests.support.real.saved_vms import Site, reseal, tree
@@ -47,8 +47,8 @@ def deployed(example, changed, tmp_path, monkeypatch):
     for folder in (mount, tmp_path / "nas"):
         folder.mkdir()
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
-    monkeypatch.setattr(domain_system, "_runs_here", lambda *_: False)
-    monkeypatch.setattr(domain_system.system_offers, "gather", lambda *_: {})
+    monkeypatch.setattr(definition, "_runs_here", lambda *_: False)
+    monkeypatch.setattr(definition.system_offers, "gather", lambda *_: {})
     monkeypatch.setattr(stop.pacemaker, "status", lambda _: {})
     monkeypatch.setattr(stop, "guests", tuple)
     changes = {"storage.filesystems[0].mount": str(mount), "vms": [WEB1], "validate": {}}

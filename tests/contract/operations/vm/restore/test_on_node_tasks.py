@@ -20,9 +20,9 @@ from kvmha.stack.vm_backup.store.source import find
 from kvmha.stack.vm_backup.transfer.load import Damaged
 from kvmha.stack.vm_backup.transfer.nbd import served
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.lock import ask_to_end
-from kvmha.stack.vms.tasks.record import CANCELLED, RESTORE
-from kvmha.stack.vms.tasks.tasks import Cancelled, latest
+from kvmha.stack.vms.files.tasks.lock import ask_to_end
+from kvmha.stack.vms.files.tasks.record import CANCELLED, RESTORE
+from kvmha.stack.vms.files.tasks.tasks import Cancelled, latest
 from tests.contract.operations.vm.restore.test_on_node import FULL, LATER, backup, data_of, deployed  # noqa: F401
 from tests.support.real import disks
 from tests.support.real.disks import MIB, run

@@ -9,8 +9,8 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.operations.vm.restore import stop
-from kvmha.stack.vms.tasks.record import RESTORE
-from kvmha.stack.vms.tasks.tasks import running
+from kvmha.stack.vms.files.tasks.record import RESTORE
+from kvmha.stack.vms.files.tasks.tasks import running
 from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import location, site, spec, three  # noqa: F401
 

@@ -15,16 +15,18 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.operations.vm.snapshot import on_node as node
 from kvmha.stack.host import room
-from kvmha.stack.vms import leftovers, running_disks
+from kvmha.stack.vms.actions import leftovers, running_disks
+from kvmha.stack.vms.actions.definition import definition, live_changes
+from kvmha.stack.vms.actions.snapshots import checks
+from kvmha.stack.vms.actions.snapshots import guest as snapshots_guest
 from kvmha.stack.vms.domain import format as domain_format
-from kvmha.stack.vms.domain import overlays, system_definition, system_live
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.files import layers
+from kvmha.stack.vms.files.tasks.lock import ask_to_end
+from kvmha.stack.vms.files.tasks.record import BACKUP, RESTORE
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.lock import ask_to_end
-from kvmha.stack.vms.snapshots import checks, layers
-from kvmha.stack.vms.snapshots import guest as snapshots_guest
-from kvmha.stack.vms.tasks.record import BACKUP, RESTORE
-from tests.contract.stack.vms.tasks.test_tasks import working
-from tests.contract.stack.vms.test_running_disks import MINION
+from tests.contract.stack.vms.actions.test_running_disks import MINION
+from tests.contract.stack.vms.files.tasks.test_tasks import working
 from tests.support.real.snapshot_site import opened
 
 BASES = ["a.raw", "b.qcow2"]
@@ -65,9 +67,9 @@ def written(site) -> set[int]:
 
 def assert_deployed(site) -> None:
     spec, libvirt = site.spec, Libvirt(Runner(), site.uri)
-    assert not system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False).text()
+    assert not definition.plan(Runner(), MINION, spec, spec.vms[0], live=False).text()
     assert not running_disks.plan(site.blocks, spec)
-    assert not system_live.compare(libvirt, spec, spec.vms[0], planned=True).outstanding
+    assert not live_changes.compare(libvirt, spec, spec.vms[0], planned=True).outstanding
 
 
 def test_snapshots_of_a_running_vm_leave_a_deployment_nothing_to_do(site):
@@ -123,12 +125,12 @@ def test_a_deployment_leaves_out_a_vm_that_is_restored_and_ends_a_backup(site, m
     monkeypatch.setitem(site.vm, "memory", "512MiB")
     spec, xml = site.spec, site.xml.read_text()
     with working(site.home, BACKUP):
-        todo = system_definition.plan(Runner(), MINION, spec, spec.vms[0], live=False)
+        todo = definition.plan(Runner(), MINION, spec, spec.vms[0], live=False)
         assert "web1 is busy with a backup on a, which is cancelled" in todo.impact
     with working(site.home, RESTORE):
-        done = system_definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
+        done = definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=False)
         assert done.text() == "# web1 is left out, because it is busy with a restore on a"
-        assert system_definition.not_done(spec, spec.vms[0], runs=True) == list(done.notes)
+        assert definition.not_done(spec, spec.vms[0], runs=True) == list(done.notes)
     assert site.xml.read_text() == xml
 
 

@@ -10,7 +10,7 @@ from lxml import etree
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from tests.conftest import ROOT
 from tests.fuzz import cibs, report
 from tests.support import round_trip

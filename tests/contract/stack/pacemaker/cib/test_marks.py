@@ -12,8 +12,7 @@ from kvmha.stack.pacemaker import archive as pacemaker_archive
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load_part
-from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources_system
+from kvmha.stack.resources import apply, desired
 from tests.support.real.cluster_of_one import Inside, started
 
 SPEC = {
@@ -80,7 +79,7 @@ def node():
     """Return a runner on a cluster that is as the pillar says, and on which all of it was done."""
     with started() as pid:
         runner = Inside(pid)
-        resources_system.apply(runner, wanted())
+        apply.apply(runner, wanted())
         eventually(lambda: "" if runs(runner) else "web does not run", timeout=120)
         for argv, _, _ in DONE.values():
             runner.run(argv)
@@ -126,7 +125,7 @@ def test_each_mark_is_told_with_its_age_its_node_and_its_program(node, name):
     _, beginning, client = DONE[name]
     mark = next(
         candidate
-        for candidate in resources_system.marks(node, wanted())
+        for candidate in apply.marks(node, wanted())
         if candidate["text"].startswith(beginning)
     )
     assert (mark["how"], mark["origin"]) == ("set", "ha-host1")
@@ -138,12 +137,12 @@ def test_each_mark_is_told_with_its_age_its_node_and_its_program(node, name):
 
 
 def test_nothing_else_is_a_mark(node):
-    assert len(resources_system.marks(node, wanted())) == len(DONE)
+    assert len(apply.marks(node, wanted())) == len(DONE)
 
 
 def test_the_clusters_own_pillar_leaves_every_mark_in_place(node):
     before = pacemaker.query(node)
-    plan, _ = resources_system.apply(node, wanted())
+    plan, _ = apply.apply(node, wanted())
     assert not plan
     assert pacemaker.query(node) == before
     left = [note for note in plan.notes if note.endswith(": left as it is")]
@@ -152,20 +151,20 @@ def test_the_clusters_own_pillar_leaves_every_mark_in_place(node):
 
 def test_to_look_at_marks_starts_one_program(node):
     runner = Inside(node.pid)
-    assert resources_system.marks(runner, wanted())
+    assert apply.marks(runner, wanted())
     assert runner.started == 1
 
 
 def test_the_cib_as_a_file_tells_no_age(node, tmp_path):
     path = tmp_path / "cib.xml"
     path.write_text(pacemaker.query(node))
-    plan = resources_system.plan(node, wanted(), str(path))
+    plan = apply.plan(node, wanted(), str(path))
     assert "web was stopped on purpose (target-role=Stopped): left as it is" in plan.notes
 
 
 def test_without_the_archive_a_stop_tells_its_age(node, monkeypatch):
     monkeypatch.setattr(pacemaker_archive, "FOLDER", Path("/nonexistent"))
-    texts = [mark["text"] for mark in resources_system.marks(node, wanted())]
+    texts = [mark["text"] for mark in apply.marks(node, wanted())]
     assert re.search(r"age unknown, last stopped \d+ s ago", texts[_place(texts, "web was")])
     assert "age unknown)" in texts[_place(texts, "db was set")]
 
@@ -175,10 +174,10 @@ def _place(texts, start):
 
 
 def test_a_pillar_that_says_otherwise_undoes_its_mark_alone(node):
-    plan, _ = resources_system.apply(node, wanted(**{"target-role": "Started"}))
+    plan, _ = apply.apply(node, wanted(**{"target-role": "Started"}))
     assert [change.text().partition("  [")[0] for change in plan.changes] == [
         "~ cib:primitive/web/meta/target-role: Stopped -> Started"
     ]
     (undone,) = [note for note in plan.notes if note.endswith(": this plan undoes it")]
     assert undone.startswith("web was stopped on purpose")
-    assert len(resources_system.marks(node, wanted(**{"target-role": "Started"}))) == len(DONE) - 1
+    assert len(apply.marks(node, wanted(**{"target-role": "Started"}))) == len(DONE) - 1

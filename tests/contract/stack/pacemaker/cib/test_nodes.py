@@ -8,8 +8,8 @@ from kvmha.core.errors import InvalidInput
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 
 NODES = '<nodes><node id="1" uname="ha-host1"/><node id="2" uname="ha-host2"/></nodes>'
 

@@ -14,8 +14,8 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import patch as cib_patch
 from kvmha.stack.pacemaker.cib.match import printed
 from kvmha.stack.pillar import load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired
-from kvmha.stack.resources import system_apply as resources
 from tests.conftest import ROOT
 from tests.support.real.cluster_of_one import Inside, started
 

@@ -13,7 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.resources import system_apply as resources
+from kvmha.stack.resources import apply as resources
 from tests.contract.stack.pacemaker.cib.test_document import VALID, names
 from tests.support import round_trip, taken_out
 from tests.unit.stack.pacemaker.cib.test_merge import LONG, examples

@@ -15,11 +15,10 @@ from kvmha.model.storage import Filesystem
 from kvmha.stack.pacemaker import live_cib, pacemaker
 from kvmha.stack.pacemaker.cib.document import parse
 from kvmha.stack.pillar import load
-from kvmha.stack.resources import storage
-from kvmha.stack.resources import system_apply as resources_system
-from kvmha.stack.resources.agents import switch, system_switch
+from kvmha.stack.resources import agent_switch, apply, storage
+from kvmha.stack.resources.agent_install import FOLDER
+from kvmha.stack.resources.agents import switch
 from kvmha.stack.resources.agents.filesystem import AGENT, SCRIPT, STOCK
-from kvmha.stack.resources.agents.system_install import FOLDER
 from kvmha.stack.resources.desired import of_words
 from kvmha.stack.resources.parts import after, clone, op, values
 from tests.support.real import mounts
@@ -49,8 +48,8 @@ def desired(agent):
 
 def deploy(three, agent):
     wanted = desired(agent)
-    agents = partial(system_switch.apply, three.on(), wanted, print)
-    done, left = resources_system.apply(three.on(), wanted, allow="reload", switch_agents=agents)
+    agents = partial(agent_switch.apply, three.on(), wanted, print)
+    done, left = apply.apply(three.on(), wanted, allow="reload", switch_agents=agents)
     three.settle()
     assert not left
     return done
@@ -123,7 +122,7 @@ def test_mounts_switch_once_all_hosts_have_the_agent_and_then_outlast_their_disk
     install(three, "ha-host2")
     with pytest.raises(KvmhaError, match="agent is missing on ha-host3"):
         deploy(three, AGENT)
-    assert not resources_system.plan(three.on(), desired(STOCK))
+    assert not apply.plan(three.on(), desired(STOCK))
 
     install(three, "ha-host3")
     done = deploy(three, AGENT)

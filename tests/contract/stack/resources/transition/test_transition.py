@@ -12,8 +12,8 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.stack.pacemaker.cib import document, merge
 from kvmha.stack.pillar import load, load_part
+from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources import system_apply as resources
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests" / "cases" / "previews").iterdir())

@@ -22,8 +22,8 @@ from kvmha.stack.vm_backup.proof import boot, proof
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vm_backup.store.source import find
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.processes import guests
-from kvmha.stack.vms.tasks import tasks
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.libvirt.processes import guests
 from lab import guest
 from tests.support import backup_site
 from tests.support.backup_site import run

@@ -33,9 +33,9 @@ from kvmha.stack.vm_backup.transfer.clusters import CLUSTER, SPAN, Clusters, pie
 from kvmha.stack.vm_backup.transfer.format_qcow2 import Layout
 from kvmha.stack.vm_backup.transfer.load import Damaged, Layer, load, verify
 from kvmha.stack.vm_backup.transfer.save import save
-from kvmha.stack.vms.tasks import tasks
-from kvmha.stack.vms.tasks.child import Hangs
-from kvmha.stack.vms.tasks.tasks import running
+from kvmha.stack.vms.files.tasks import tasks
+from kvmha.stack.vms.files.tasks.child import Hangs
+from kvmha.stack.vms.files.tasks.tasks import running
 
 TIB = 1 << 40
 

@@ -12,13 +12,14 @@ from kvmha.core.plan import Disruption
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import xml_path
 from kvmha.stack.pillar import load
+from kvmha.stack.vms.actions.definition import live_changes
 from kvmha.stack.vms.domain import desired as domain_desired
-from kvmha.stack.vms.domain import desired_xml, system_live
+from kvmha.stack.vms.domain import desired_xml
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import live as domain_live
 from kvmha.stack.vms.domain import merge as domain_merge
-from kvmha.stack.vms.firmware.desired_xml import in_folder
-from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.domain.desired_firmware import in_folder
+from kvmha.stack.vms.domain.format_image import Image
 from lab import guest
 from tests.conftest import ROOT
 from tests.contract.stack.vms.libvirt.test_client import lab_spec, private_libvirtd, virsh
@@ -143,7 +144,7 @@ def started_guest(pillar, libvirt):
         live = domain_live.live("web1", running, desired, on_request=True)
         if do:
             path.write_text(text)
-            assert system_live.carry_out(libvirt, "web1", desired, live.steps) == {}
+            assert live_changes.carry_out(libvirt, "web1", desired, live.steps) == {}
         return live.added_to(todo, vm.name)
 
     return changed_to

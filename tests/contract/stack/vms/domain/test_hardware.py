@@ -20,7 +20,8 @@ from kvmha.operations.deployment import report
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
-from kvmha.stack.vms.domain import desired, generation, system_definition, system_offers
+from kvmha.stack.vms.actions.definition import definition, offers
+from kvmha.stack.vms.domain import desired, generation
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
 from lab import linux_guest
@@ -34,7 +35,7 @@ from tests.support.real.libvirtd import QEMU_CONF, private
 
 __all__ = ["lab_pillar", "loaded_states", "no_log_kept_for_later"]
 pytestmark = pytest.mark.timeout(900)
-MINION = system_definition.Minion("ha-host1", str, str, print, lambda _: print)
+MINION = definition.Minion("ha-host1", str, str, print, lambda _: print)
 BRIDGES = "ip link add br0 type bridge; ip link add br1 type bridge"
 
 
@@ -56,7 +57,7 @@ class Site:
         return load(self.pillar | {"vms": [vm]})
 
     def deploy(self, spec, *, live=False):
-        return system_definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=live)
+        return definition.apply(Runner(), MINION, spec, spec.vms[0], None, live=live)
 
     def virsh(self, *arguments):
         argv = ["virsh", "-q", "-c", self.uri, *arguments]
@@ -90,8 +91,8 @@ def site_with_a_mount(uri, example, changed, tmp_path, monkeypatch):
     mount.mkdir()
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
     monkeypatch.setattr(answers, "require", lambda *_: None)
-    monkeypatch.setattr(system_offers, "SYSTEM", uri)
-    monkeypatch.setattr(system_definition, "Libvirt", partial(Libvirt, uri=uri, backend=VIRSH))
+    monkeypatch.setattr(offers, "SYSTEM", uri)
+    monkeypatch.setattr(definition, "Libvirt", partial(Libvirt, uri=uri, backend=VIRSH))
     yield Site(uri, changed(example("lab"), {"storage.filesystems[0].mount": str(mount)}))
     subprocess.run(["virsh", "-c", uri, "destroy", "web1"], check=False, capture_output=True)
 
@@ -107,7 +108,7 @@ def test_linux_boots_on_the_default_hardware_and_loses_the_right_disk(site):
     scratch, data = ({"file": f"{n}.raw", "size": f"{n}MiB"} for n in (1, 2))
     spec = site.spec(disks=[system, scratch, data], heartbeat="serial")
     for node in spec.nodes:
-        system_offers.record(Runner(), spec, node.name)
+        offers.record(Runner(), spec, node.name)
     assert site.deploy(spec).advice == ()
     assert site.stored().find("os/type").get("machine").startswith("pc-q35-")
     site.start()
@@ -118,7 +119,7 @@ def test_linux_boots_on_the_default_hardware_and_loses_the_right_disk(site):
     chipset = {"controller[sata0]"}
     pinned = addresses(site.stored())
     assert {n for n, a in addresses(running).items() if a and pinned.get(n) != a} == chipset
-    assert system_definition.pending(Runner(), spec, planned=True) == {}
+    assert definition.pending(Runner(), spec, planned=True) == {}
     assert not site.deploy(spec)
     assert {"sse4_2", "popcnt", "ssse3"} <= set(site.read("/proc/cpuinfo").split())
     assert int(site.read("/sys/block/vda/queue/discard_max_bytes"))
@@ -169,7 +170,7 @@ def test_an_older_vm_keeps_the_addresses_that_libvirt_gave_it(site, machine):
     site.start("--paused")
     after = addresses(domain.parse(site.virsh("dumpxml", "web1")))
     assert {name: after[name] for name in before} == before
-    assert system_definition.pending(Runner(), spec, planned=True) == {}
+    assert definition.pending(Runner(), spec, planned=True) == {}
 
 
 def test_a_new_vm_gets_what_the_other_hosts_have_recorded(site, states):
@@ -193,7 +194,7 @@ def test_a_new_vm_gets_what_the_other_hosts_have_recorded(site, states):
 
 
 def test_a_host_whose_libvirt_is_away_says_so(site, states, monkeypatch):
-    monkeypatch.setattr(system_offers, "SYSTEM", f"qemu:///system?socket={site.folder}/none")
+    monkeypatch.setattr(offers, "SYSTEM", f"qemu:///system?socket={site.folder}/none")
     done = states(False)["libvirt_domain.host_recorded"]("recorded")
     assert done["result"] and done["comment"].startswith("not recorded: ")
 
@@ -212,7 +213,7 @@ def test_the_windows_profile_starts_with_secure_boot_and_a_tpm(site, tmp_path):
     running = domain.parse(site.virsh("dumpxml", "web1"))
     assert running.xpath("os/loader[@type='pflash'][@secure='yes']")
     assert "tpm-crb" in site.virsh("qemu-monitor-command", "web1", "--hmp", "info tpm")
-    assert system_definition.pending(Runner(), spec, planned=True) == {}
+    assert definition.pending(Runner(), spec, planned=True) == {}
     assert generation_id(site) == site.stored().findtext("genid")
     cpus = site.virsh("qemu-monitor-command", "web1", '{"execute": "query-cpus-fast"}')
     assert [cpu["props"]["socket-id"] for cpu in json.loads(cpus)["return"]] == [0, 0, 0]
@@ -234,7 +235,7 @@ def test_only_a_rollback_changes_the_generation_id(site, tmp_path_factory):
     assert not site.deploy(spec)
     site.start("--paused")
     assert (second := generation_id(site)) != first
-    assert system_definition.pending(Runner(), spec, planned=True) == {}
+    assert definition.pending(Runner(), spec, planned=True) == {}
     folder = tmp_path_factory.mktemp("other")
     with private(folder, QEMU_CONF, settings=[f'host_uuid = "{uuid.uuid4()}"']) as uri:
         other = Site(uri, site.pillar)

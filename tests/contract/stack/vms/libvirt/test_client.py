@@ -17,7 +17,7 @@ from kvmha.stack.pillar import load
 from kvmha.stack.vms.domain import desired as domain_desired
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import merge as domain_merge
-from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.libvirt import desired as libvirt_desired
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.format_conf import parse

@@ -18,7 +18,7 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.domain import system_live
+from kvmha.stack.vms.actions.definition import live_changes
 from kvmha.stack.vms.domain.format import NAMESPACE
 from kvmha.stack.vms.libvirt.client import BINDING, VIRSH, Libvirt, Standing
 from tests.conftest import ROOT
@@ -261,6 +261,6 @@ def test_a_plan_of_live_changes_starts_no_program_for_each_vm(tmp_path, monkeypa
     domains = (DOMAIN.format(name=vm.name).replace("qemu", "test") for vm in spec.vms)
     (tmp_path / "host.xml").write_text(f"<node>{''.join(domains)}</node>".replace("x86_64", "i686"))
     libvirt = Libvirt(runner := Runner(), f"test://{tmp_path}/host.xml", VIRSH)
-    monkeypatch.setattr(system_live, "running", lambda *_: spec.vms)
-    assert len(system_live.plan(libvirt, spec).pending) == 3
+    monkeypatch.setattr(live_changes, "running", lambda *_: spec.vms)
+    assert len(live_changes.plan(libvirt, spec).pending) == 3
     assert runner.started == 1

@@ -30,13 +30,13 @@ from kvmha.stack.migration.offers import Offer
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
+from kvmha.stack.vms.actions.definition import definition
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain import desired
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import system_definition as domain_system
 from kvmha.stack.vms.libvirt import binding
 from kvmha.stack.vms.libvirt.client import BINDING, VIRSH, Libvirt
 from kvmha.stack.vms.libvirt.dry_run import refusal, refusals
-from kvmha.stack.vms.snapshots.machine import Machine
 from tests.contract.stack.vms.domain.test_desired import CASES, definable
 from tests.support.observed import observed
 from tests.support.real import saved_vms
@@ -179,10 +179,10 @@ class Site:
         return self.runner, MINION, self.spec, self.spec.vms[0]
 
     def plan(self, **keys):
-        return domain_system.plan(*self.edit(**keys), live=False)
+        return definition.plan(*self.edit(**keys), live=False)
 
     def deploy(self, **keys):
-        return domain_system.apply(*self.edit(**keys), None, live=False)
+        return definition.apply(*self.edit(**keys), None, live=False)
 
     def start(self):
         self.runner.run(["virsh", "-c", self.uri, "create", "--paused", str(self.xml)], timeout=300)
@@ -210,9 +210,9 @@ def site(daemon, tmp_path, monkeypatch):
     site = Site(daemon[0], tmp_path)
     table = {str(tmp_path): {"device": "none", "type": "ocfs2"}}
     monkeypatch.setattr(format_fstab, "mounts", lambda _text: table)
-    monkeypatch.setattr(domain_system.system_offers, "SYSTEM", site.uri)
+    monkeypatch.setattr(definition.system_offers, "SYSTEM", site.uri)
     monkeypatch.setattr(desired, "QEMU_LOGS", str(tmp_path))
-    for module in (domain_system, config_restore):
+    for module in (definition, config_restore):
         monkeypatch.setattr(module, "Libvirt", lambda _runner: site.libvirt)
     yield site
     site.runner.run(["virsh", "-c", site.uri, "destroy", "app1"], ok=None)
@@ -327,9 +327,7 @@ def test_of_300_vms_only_a_changed_one_costs_a_call(site, tmp_path):
     def changed_and_programs():
         spec = load(data)
         with one_look():
-            plans = [
-                domain_system.plan(site.runner, MINION, spec, vm, live=False) for vm in spec.vms
-            ]
+            plans = [definition.plan(site.runner, MINION, spec, vm, live=False) for vm in spec.vms]
         return sum(map(bool, plans)), site.runner.started
 
     assert changed_and_programs() == (0, 0)

@@ -13,8 +13,8 @@ import salt.loader
 from kvmha.core import files
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import images
 from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.files import images
 from kvmha.stack.vms.libvirt import desired
 from lab import guest
 from tests.conftest import ROOT

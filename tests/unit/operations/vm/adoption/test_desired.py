@@ -13,12 +13,12 @@ from kvmha.operations.vm.adoption import desired
 from kvmha.operations.vm.adoption.obstacles import of_parts
 from kvmha.operations.vm.adoption.verdict import Candidate, judge
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import pending_adoption
 from kvmha.stack.vms.domain import desired as domain_desired
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, snippet
-from kvmha.stack.vms.format_image import Image
+from kvmha.stack.vms.files import pending_adoption
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/adopt").iterdir())

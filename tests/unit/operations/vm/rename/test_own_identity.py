@@ -21,10 +21,10 @@ from kvmha.stack.pacemaker.cib import merge
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired as resources_desired
 from kvmha.stack.vm_backup.store.source import holding
-from kvmha.stack.vms import claims, desired_monitor
-from kvmha.stack.vms.domain import desired
-from kvmha.stack.vms.domain import system_definition as vm_domain
-from kvmha.stack.vms.firmware import firmware
+from kvmha.stack.vms.actions.definition import definition
+from kvmha.stack.vms.actions.firmware import firmware
+from kvmha.stack.vms.domain import desired, desired_monitor
+from kvmha.stack.vms.files import claims
 
 CARD = {"interfaces": [{"bridge": "br0", "mac": "52:54:00:00:00:0a"}]}
 UUID = "aaaaaaaa-1111-2222-3333-444444444444"
@@ -58,8 +58,8 @@ class Site:
             files.write(monitor_path(*it), desired_monitor.script(*it))
 
     def plan(self, *vms):
-        minion = vm_domain.Minion("ha-host1", str, str, str, lambda _: str)
-        return vm_domain.plan(Runner(), minion, *self.load(*vms), live=False)
+        minion = definition.Minion("ha-host1", str, str, str, lambda _: str)
+        return definition.plan(Runner(), minion, *self.load(*vms), live=False)
 
     def rename(self, entry):
         renames.write(job := renames.due(Runner(), *self.load(entry)))
@@ -78,7 +78,7 @@ def site(example, tmp_path, monkeypatch):
         (tmp_path / name).mkdir()
     monkeypatch.setattr(host, "type_at", lambda _: "ocfs2")
     monkeypatch.setattr(host, "CIB", f"{tmp_path}/cib.xml")
-    monkeypatch.setattr(vm_domain, "_runs_here", lambda *_: False)
+    monkeypatch.setattr(definition, "_runs_here", lambda *_: False)
     return Site(pillar)
 
 

@@ -10,12 +10,12 @@ import yaml
 
 from kvmha.core.errors import InvalidInput, KvmhaError
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import desired_monitor
 from kvmha.stack.vms.domain import desired as domain_desired
+from kvmha.stack.vms.domain import desired_monitor
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import merge as domain_merge
+from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.domain.identity import derived_mac
-from kvmha.stack.vms.format_image import Image
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases/domain"

@@ -14,8 +14,8 @@ from kvmha.stack.pillar import load
 from kvmha.stack.vms.domain import desired
 from kvmha.stack.vms.domain import desired_disks as domain_disks
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.format_image import Image
-from kvmha.stack.vms.install.desired import install_root
+from kvmha.stack.vms.domain.desired_installer import install_root
+from kvmha.stack.vms.domain.format_image import Image
 from tests.conftest import ROOT
 
 CASES = sorted((ROOT / "tests/cases/vm_disks").iterdir())

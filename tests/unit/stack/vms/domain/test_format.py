@@ -12,7 +12,7 @@ from kvmha.core.errors import InvalidInput
 from kvmha.stack.pillar import load
 from kvmha.stack.vms.domain import defaults, desired, desired_xml
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.firmware.desired_xml import in_folder
+from kvmha.stack.vms.domain.desired_firmware import in_folder
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases/domain_export"

@@ -10,8 +10,8 @@ from kvmha.stack.pillar import load
 from kvmha.stack.vm_backup import desired_domain
 from kvmha.stack.vms.domain import desired, generation, live
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.domain.hardware import Offer, offer
-from kvmha.stack.vms.format_image import Image
 from tests.conftest import ROOT
 
 CASES = ROOT / "tests/cases"

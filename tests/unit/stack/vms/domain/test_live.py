@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from kvmha.stack.pillar import load
+from kvmha.stack.vms.actions.definition import vlans
 from kvmha.stack.vms.domain import desired as domain_desired
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.domain import system_vlans as vlans
 from kvmha.stack.vms.domain.live import live, record
 from tests.unit.stack.vms.domain.test_identity import DISKS, deploy_function
 

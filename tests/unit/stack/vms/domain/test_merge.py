@@ -10,7 +10,7 @@ from kvmha.stack.vms.domain import defaults
 from kvmha.stack.vms.domain import desired as domain_desired
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain import merge as domain_merge
-from kvmha.stack.vms.firmware.desired_xml import in_folder
+from kvmha.stack.vms.domain.desired_firmware import in_folder
 from tests.support.domain_leaves import CASES, exported, with_one_value_less, with_vm
 
 NAMES = tuple(sorted(folder.name for folder in CASES.iterdir()))

@@ -7,7 +7,7 @@ import pytest
 from kvmha.stack.pillar import load
 from kvmha.stack.vms.domain import desired
 from kvmha.stack.vms.domain import format as domain
-from kvmha.stack.vms.install.desired import install_root
+from kvmha.stack.vms.domain.desired_installer import install_root
 from tests.conftest import ROOT
 
 SEED = {"seed": {"network_config": "version: 2"}}

@@ -15,7 +15,7 @@ from kvmha.stack.vms.domain import tpm_migration
 from kvmha.stack.vms.domain.desired import complete
 from kvmha.stack.vms.domain.format import render
 from kvmha.stack.vms.domain.hardware import Offer, Swtpm
-from kvmha.stack.vms.libvirt.migration_blockers import shared_tpm
+from kvmha.stack.vms.domain.migration_blockers import shared_tpm
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
 ABLE = Swtpm(98, shared_tpm(libvirt=(10, 0), swtpm=(0, 9)))

@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core import files
 from kvmha.stack.pillar import load
-from kvmha.stack.vms.domain import system_offers
+from kvmha.stack.vms.actions.definition import offers
 from kvmha.stack.vms.libvirt import selinux
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
@@ -36,7 +36,7 @@ def host(example, changed, tmp_path, monkeypatch):
     """Return a function that sets up a host with SELinux, and returns its cluster."""
     monkeypatch.setattr(selinux, "ENFORCE", tmp_path)
     monkeypatch.setattr(selinux, "QEMU_CONF", tmp_path / "qemu.conf")
-    monkeypatch.setattr(system_offers, "_swtpm", lambda _: None)
+    monkeypatch.setattr(offers, "_swtpm", lambda _: None)
 
     def cluster(like, version, conf="", keys=None, label=""):
         release = {"ID_LIKE": like, "VERSION_ID": version}
@@ -56,7 +56,7 @@ def test_only_a_confined_vm_restarts_or_is_created_with_a_label(host, case):
     like, version, conf, own, is_confined = case
     spec = host(like, version, conf, {"libvirt.qemu_conf": own})
     assert on_this_host(spec).migrates(spec.vms[0]) is not is_confined
-    assert bool(system_offers.ask(LIBVIRT, spec).labels) is is_confined
+    assert bool(offers.ask(LIBVIRT, spec).labels) is is_confined
 
 
 @pytest.mark.parametrize(

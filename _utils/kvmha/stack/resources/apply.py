@@ -1,0 +1,218 @@
+"""Bringing the CIB to its desired state: the plan, and the patch."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from kvmha.core import xml_text
+from kvmha.core.allowance import AllowanceLike
+from kvmha.core.errors import InvalidInput, KvmhaError
+from kvmha.core.names import VM_PREFIX
+from kvmha.core.plan import Disruption, Plan
+from kvmha.core.runner import Runner
+from kvmha.stack.pacemaker import archive, desired_xml, live_cib
+from kvmha.stack.pacemaker.cib import document as cib
+from kvmha.stack.pacemaker.cib import ids
+from kvmha.stack.pacemaker.cib import merge as cib_merge
+from kvmha.stack.pacemaker.cib.document import DesiredCib
+from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE, query, require_cib
+from kvmha.stack.resources import shortage
+from kvmha.stack.resources.agents import switch
+from kvmha.stack.resources.domain_names import refuse_second
+from kvmha.stack.resources.transition import outcome, simulation
+from kvmha.stack.resources.transition.impact import with_impact
+from kvmha.stack.resources.transition.proposal import Approval, Proposal, allowing
+from kvmha.stack.resources.transition.transition import TRIES, transition
+
+
+def plan(
+    runner: Runner,
+    desired: DesiredCib,
+    cib_file: str | None = None,
+    *,
+    losses: bool = False,
+    after: DesiredCib | None = None,
+) -> Plan:
+    """Return what would change in the CIB, and as notes what the cluster would then do.
+
+    Without a running cluster the plan is made from an empty CIB. One program when nothing is to
+    change, three otherwise, four when something would be disturbed. With ``losses`` also what would
+    then not run without one of the nodes, for a program more and one for each node. ``after`` is
+    what will be in the CIB when this is done. Raises KvmhaError when Pacemaker would not accept it.
+    """
+    base, edit = query(runner, cib_file), _Edit(runner, desired, is_preview=True)
+    proposal = edit(switch.edit(base, after).simulated if base and after else base)
+    planned = proposal.plan.noted(*edit.marks(live=not cib_file))
+    if not losses:
+        return planned
+    try:
+        return planned.noted(*simulation.notes(simulation.losses(runner, proposal.new)))
+    except KvmhaError as error:
+        return planned.noted(f"cannot simulate the loss of a node: {error}")
+
+
+def export(
+    runner: Runner, secrets: Mapping[str, str], cib_file: str | None = None, text: str = ""
+) -> dict[str, Any]:
+    """Return what the pillar's key ``cib`` has to say to get ``text``, or the CIB that stands.
+
+    Of ``secrets`` only the keys are said. Raises InvalidInput with everything that cannot be
+    said, and KvmhaError when Pacemaker does not run here and no file is named.
+    """
+    return desired_xml.export(cib.parse(text or require_cib(runner, cib_file)), secrets)
+
+
+def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = None) -> list[Any]:
+    """Return what operators did on purpose but ``desired`` does not say; see ``cib_archive``.
+
+    Raises KvmhaError when Pacemaker does not run here and no file is named.
+    """
+    text = require_cib(runner, cib_file)
+    return archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
+
+
+def unmanaged(runner: Runner, desired: DesiredCib) -> tuple[str, ...]:
+    """Return the addresses of what ``unmanaged: remove`` would delete; see ``MergeResult.kept``."""
+    text = query(runner)
+    return () if text is None else cib_merge.merge(text, desired).kept
+
+
+def losses(runner: Runner, cib_file: str | None = None) -> dict[str, list[str]]:
+    """Return what would not run without one of the nodes, as all is now; ``simulation.losses``.
+
+    Raises KvmhaError when Pacemaker does not run here and no file is named.
+    """
+    return simulation.losses(runner, require_cib(runner, cib_file))
+
+
+def apply(
+    runner: Runner,
+    desired: DesiredCib,
+    expect: str | None = None,
+    cib_file: str | None = None,
+    allow: AllowanceLike = Disruption.DATA_LOSS,
+    *,
+    switch_agents: Callable[[], None] | None = None,
+    check: Approval = lambda _: None,
+    on_progress: Callable[[str], None] = lambda _: None,
+) -> tuple[Plan, Plan]:
+    """Bring the CIB to ``desired`` with one patch; return what was changed, and what is left.
+
+    With ``expect``, the digest of a plan that was shown, another plan raises StalePlan; the epoch
+    is no part of that digest, since a change elsewhere in the CIB does no harm. Raises Refused for
+    a plan above ``allow``, and KvmhaError when Pacemaker does not run here. Waits only if a VM or
+    an address moves. One program when nothing is to change, else three, or four where something
+    runs. A live cluster with VMs needs ``switch_agents``: see ``agents.system_switch``.
+    """
+
+    def approved(todo: Plan) -> None:
+        check(todo)
+        allowing(allow, expect)(todo)
+
+    edit = _Edit(runner, desired)
+    if cib_file:
+        done = _apply_to_file(edit, approved, cib_file)
+    else:
+        edit.can_switch = bool(switch_agents)
+        done = transition(runner, edit, approved, on_progress, only_moves=True)
+    if switch_agents and edit.switches:
+        switch_agents()
+        rest, left = apply(
+            runner, desired, allow=allow, switch_agents=switch_agents, on_progress=on_progress
+        )
+        notes = dict.fromkeys([*outcome.without_forecast(edit.proposal).notes, *rest.notes])
+        return replace(rest, changes=done.changes, notes=tuple(notes)), left
+    left = Plan(cib_merge.edit(edit.proposal.new, desired)[1], "cib") if done else done
+    return done.noted(*edit.marks(live=not cib_file)), left
+
+
+def _apply_to_file(edit: _Edit, approved: Approval, path: str) -> Plan:
+    for _ in range(TRIES):
+        base = require_cib(edit.runner, path)
+        approved(done := edit(base).plan)
+        if not done or live_cib.send(edit.runner, base, edit.proposal.new, {"CIB_file": path}):
+            return done
+    raise KvmhaError(f"{path} was changed by others {TRIES} times", hint="repeat the command")
+
+
+def _mounted_first(base: str, new: str) -> str:
+    """Return ``new`` without the orders of existing VMs after a cluster filesystem that is new.
+
+    An earlier stage mounts it. The scheduler would see both in one step, and restart those VMs.
+    """
+    known = set(cib.view(base).xpath("configuration/resources/*/@id"))
+    mounts = "configuration/resources/clone[primitive[@provider='kvmha'][@type='Filesystem']]/@id"
+    if not (added := set(cib.view(new).xpath(mounts)) - known):
+        return new
+    root = cib.parse(new)
+    before_vms = f"configuration/constraints/rsc_order[starts-with(@then, '{VM_PREFIX}')]"
+    for order in root.xpath(before_vms):
+        if order.get("first") in added and order.get("then") in known:
+            order.getparent().remove(order)
+    return xml_text.text_of(root)
+
+
+@dataclass
+class _Edit:
+    """The edit that brings a CIB to ``desired``; it remembers its last ``proposal``.
+
+    If that ``switches`` resources and the caller ``can_switch``, the CIB is left as it is for now.
+    """
+
+    runner: Runner
+    desired: DesiredCib
+    is_preview: bool = False
+    can_switch: bool = False
+    switches: bool = False
+    base: str | None = None
+    proposal: Proposal = field(default_factory=lambda: Proposal(""))
+    _judged: object = None
+
+    def __call__(self, base: str | None) -> Proposal:
+        """Edit and judge ``base``; None stands for a cluster that does not run yet.
+
+        If another's change has overtaken the last proposal, the same changes are not judged again
+        while all resources are as they were: the other could as well have come a moment after ours.
+        Judging takes longer than all the rest, and whoever writes in that time wins.
+        """
+        desired = self.desired
+        if base is None and desired.by_memory:  # the hosts of a new cluster will record theirs
+            desired = replace(desired, by_memory=replace(desired.by_memory, is_chosen=True))
+        edited = switch.edit(base or cib.EMPTY, desired)
+        case = edited.changes, (base or "").rpartition("</configuration>")[2]
+        if case != self._judged:
+            self.proposal, self._judged = self._judge(base, edited), case
+        self.base, self.switches = base, bool(edited.switched and edited.changes)
+        self.proposal = replace(self.proposal, new=edited.text)
+        if base and (not edited.changes or (self.switches and self.can_switch)):
+            return Proposal(base, self.proposal.plan)
+        return self.proposal
+
+    def _judge(self, base: str | None, edited: switch.Edited) -> Proposal:
+        plan = Plan(edited.changes, "cib", edited.notes)
+        if plan:
+            refuse_second(base or "", edited.text)
+            root = cib.view(edited.text)
+            problems, notes = self.desired.types.check(root, plan.changes)
+            problems += tuple(ids.problems(cib.view(base), root)) if base else ()
+            if problems:
+                raise InvalidInput("pillar kvmha:cib", problems)
+            plan = plan.noted(*notes)
+        if base is None:
+            plan = plan.noted(f"{NOT_RUNNING_HERE}: planned from an empty CIB")
+        elif plan:
+            owners = self.desired.owners if self.is_preview or cib.anything_started(base) else None
+            new = _mounted_first(base, edited.simulated) if self.is_preview else edited.simulated
+            proposal = with_impact(self.runner, plan, base, new, owners)
+            if self.desired.by_memory:
+                shortage.refuse(base, proposal, self.desired.aside)
+            return proposal
+        return Proposal(edited.text, plan)
+
+    def marks(self, *, live: bool) -> Iterable[str]:
+        """Return notes about operators' marks; not before a patch, since this reads files."""
+        if self.base is None:
+            return ()
+        return archive.notes(self.base, self.proposal.new, self.desired.tree, live=live)

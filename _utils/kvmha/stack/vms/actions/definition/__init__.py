@@ -1,0 +1,1 @@
+"""Creating and updating a VM from the pillar: its folder, disks and domain XML."""

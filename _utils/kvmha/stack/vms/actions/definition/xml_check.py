@@ -1,0 +1,82 @@
+"""The check of a VM's new domain XML, before it replaces the one from which the VM starts."""
+
+from __future__ import annotations
+
+import copy
+import re
+from contextlib import suppress
+
+from kvmha.core.errors import CommandFailed, KvmhaError, Refused
+from kvmha.stack.vms.domain import hardware
+from kvmha.stack.vms.domain.desired_firmware import EMULATED, features
+from kvmha.stack.vms.domain.format import Element
+from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.dry_run import refusal
+
+_IN_PILLAR = "correct the VM in the pillar; see docs/how-to/domains.md#if-libvirt-refuses-a-change"
+_USB_IDS = "devices/hostdev[@type='usb']/source/*[self::vendor or self::product]/@id"
+_MODEL = "string(self::*[os/type/@arch='x86_64']/cpu[not(@mode) or @mode='custom']/model)"
+_OF_FEATURE = {"uefi": "os/firmware | os/loader | os/nvram", "tpm": f"{EMULATED}/.."}
+
+
+def require_accepted(
+    libvirt: Libvirt, new: Element, old: Element | None, hint: str = _IN_PILLAR
+) -> None:
+    """Raise Refused if libvirt refuses ``new``, unless it refuses ``old`` for the same reason.
+
+    Without ``old`` the error is a KvmhaError: a new VM holds up no other.
+    """
+    reason = refusal(libvirt, new)
+    if reason and old is not None and refusal(libvirt, old) == reason:
+        reason = ""
+    if reason := reason or _unknown_cpu(libvirt, new, old):
+        error = KvmhaError if old is None else Refused
+        raise error(f"libvirt refuses the new XML of {new.findtext('name')}: {reason}", hint=hint)
+
+
+def before_packages(new: Element, old: Element | None) -> Element:
+    """Return ``new`` without the UEFI or TPM that it gains: a deployment first installs those."""
+    root = copy.deepcopy(new)
+    for feature in {*features(new)} - {*(() if old is None else features(old))}:
+        for element in root.xpath(_OF_FEATURE[feature]):
+            element.getparent().remove(element)
+        if feature == "uefi":
+            root.find("os").attrib.pop("firmware", None)
+    return root
+
+
+def for_any_qemu(root: Element) -> Element:
+    """Return ``root`` for the check on a host that the VM avoids, whose QEMU may be older."""
+    root = copy.deepcopy(root)
+    for emulator in root.findall("devices/emulator"):
+        emulator.getparent().remove(emulator)
+    for system in root.xpath("os/type[@machine]"):
+        system.set("machine", hardware.family_of(root) or system.get("machine"))
+    for model in root.xpath("devices/interface[not(address/@type != 'pci')]/model"):
+        model.set("type", "virtio")
+    return root
+
+
+def check_usb_ids(new: Element, old: Element | None) -> list[str]:
+    """Raise Refused for a new USB ID that lacks its ``0x``; return notes on those that may.
+
+    A decimal number can be right, because YAML makes one of an unquoted ``0x0781``.
+    """
+    name, known, notes = new.findtext("name"), () if old is None else old.xpath(_USB_IDS), []
+    for text in (it for it in new.xpath(_USB_IDS) if it not in known):
+        hint = f'write an ID from lsusb as "0x{text:0>4}"'
+        if re.fullmatch("[1-9][0-9]{0,3}", text):
+            notes.append(f"{name}: the USB ID {text} means 0x{int(text):04x} (hint: {hint})")
+        elif re.fullmatch("[0-9a-fA-F]{4}", text):
+            raise Refused(f"{name}: libvirt would misread the USB ID {text}", hint=hint)
+    return notes
+
+
+def _unknown_cpu(libvirt: Libvirt, new: Element, old: Element | None) -> str:
+    """libvirt looks up the model only after the point at which a dry run ends."""
+    model, before = new.xpath(_MODEL), "" if old is None else old.xpath(_MODEL)
+    if model and model != before:
+        with suppress(CommandFailed):
+            if model not in libvirt.cpu_models("x86_64"):
+                return f"the CPU model {model} is not in the list of virsh cpu-models x86_64"
+    return ""

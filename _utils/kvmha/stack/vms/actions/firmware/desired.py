@@ -1,0 +1,113 @@
+"""What one host has to do so that a VM's UEFI variables and TPM state follow the VM."""
+
+from __future__ import annotations
+
+import uuid
+
+from kvmha.core import values
+from kvmha.core.immutable import immutable
+from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.vms import Vm
+from kvmha.stack.vms.domain import desired as domain
+from kvmha.stack.vms.domain import desired_firmware
+from kvmha.stack.vms.domain.desired_firmware import STORES, TPMS
+from kvmha.stack.vms.domain.desired_hardware import WINDOWS
+from kvmha.stack.vms.domain.format import Element
+
+HOW_TO = "docs/how-to/uefi-and-tpm.md"
+
+
+@immutable
+class Wanted:
+    """The state of a VM that lies in its folder.
+
+    ``store`` is the name of its variable store, ``tpm`` the uuid by which libvirt finds its TPM;
+    each is empty without one. ``elsewhere`` are places of its state that no other host reaches.
+    """
+
+    store: str = ""
+    tpm: str = ""
+    elsewhere: tuple[str, ...] = ()
+
+
+@immutable
+class Observed:
+    """What one host has of that state.
+
+    ``store`` and ``tpm`` are True while it has some that the folder lacks, ``runs`` if the VM uses
+    that now. ``swtpm_ids`` are the user that owns the TPM in the folder, and swtpm's user here.
+    """
+
+    store: bool = False
+    store_runs: bool = False
+    tpm: bool = False
+    tpm_runs: bool = False
+    linked: bool = False
+    apparmor: bool = False
+    swtpm_ids: tuple[int, ...] = ()
+
+
+def may_have(spec: ClusterSpec, vm: Vm, stored: str = "") -> bool:
+    """Return False if neither the pillar nor the XML ``stored`` can give ``vm`` UEFI or a TPM."""
+    is_named = any(word in stored for word in ("firmware", "loader", "nvram", "tpm", WINDOWS))
+    return bool(is_named or vm.domain or WINDOWS in (vm.os, spec.vm_defaults.os))
+
+
+def features(spec: ClusterSpec) -> list[str]:
+    """Return the choices of ``Platform.optional`` that the firmware of the VMs needs."""
+    roots = (domain.complete(spec, vm, None, None) for vm in spec.vms if may_have(spec, vm))
+    return [name for root in roots for name in desired_firmware.features(root)]
+
+
+def wanted(spec: ClusterSpec, vm: Vm, root: Element) -> Wanted:
+    """Return what the final domain XML ``root`` keeps where."""
+    store = desired_firmware.store_name(root, spec.folder_of(vm))
+    chosen = [] if store else [desired_firmware.store_path(root)]
+    chosen += root.xpath(f"{desired_firmware.EMULATED}/source/@path")
+    mounts = tuple(f"{filesystem.mount}/" for filesystem in spec.storage.filesystems)
+    return Wanted(
+        store,
+        str(uuid.UUID(root.findtext("uuid").strip())) if desired_firmware.has_tpm(root) else "",
+        tuple(str(path) for path in chosen if path and not path.startswith(mounts)),
+    )
+
+
+def plan(spec: ClusterSpec, vm: Vm, state: Wanted, here: Observed) -> Plan:
+    """Return what moves from this host to the folder of ``vm``, and what is safe from when."""
+    folder, address = spec.folder_of(vm), f"domain:{vm.name}"
+    changes, impact = [], []
+    notes = [
+        f"{path} is not on a cluster filesystem, and does not follow {vm.name}: see {HOW_TO}"
+        for path in state.elsewhere
+    ]
+    if here.store:
+        changes.append(Change(Action.UPDATE, f"{address}:uefi", f"{STORES}/{state.store}", folder))
+    if here.store and here.store_runs:
+        impact.append(
+            f"until its next start, the UEFI variables of {vm.name} are only copied: if its host "
+            f"fails, it loses those of the last {values.duration(vm.monitor_interval)}"
+        )
+    if here.tpm:
+        cost = Disruption.RELOAD if here.tpm_runs else Disruption.NONE
+        changes.append(Change(Action.UPDATE, f"{address}:tpm", f"{TPMS}/{state.tpm}", folder, cost))
+    elif state.tpm and not here.linked:
+        link = f"link to {folder}/tpm" + (", with a rule for AppArmor" if here.apparmor else "")
+        changes.append(Change(Action.CREATE, f"{address}:tpm", None, link))
+    if here.tpm and here.tpm_runs:
+        impact.append(f"the TPM of {vm.name} pauses briefly, and then writes to the VM's folder")
+        if spec.migrates(vm):
+            impact.append(
+                f"{vm.name} cannot migrate live until its next start: {restart_command(vm.name)}"
+            )
+    if (here.store and not here.store_runs) or (here.tpm and not here.tpm_runs):
+        notes.append(
+            f"state that {vm.name} does not use now is kept in {folder}/found; its next start "
+            "takes the newest, unless the folder has such state already"
+        )
+    if spec.migrates(vm) and len(set(here.swtpm_ids)) > 1:
+        notes.append(
+            f"{vm.name} can start here, but not migrate to here: its TPM belongs to user id "
+            f"{here.swtpm_ids[0]}, and swtpm runs as {here.swtpm_ids[1]}: see {HOW_TO}#user-ids"
+        )
+    return Plan(tuple(changes), notes=tuple(notes), impact=tuple(impact))

@@ -1,0 +1,244 @@
+"""Moving a disk file of a running VM to another filesystem, or into another format.
+
+After the loss of its host a VM starts from the file that its domain XML names, so that one must be
+current at every moment. The guest is therefore paused from the switch to the copy until the XML is
+written. A record in the VM's folder tells the next run which two files to choose between.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+from kvmha.core import files, records, values
+from kvmha.core.allowance import GROW
+from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.immutable import immutable
+from kvmha.core.plan import DEPLOY
+from kvmha.core.runner import Runner
+from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
+from kvmha.stack.host import host, room
+from kvmha.stack.resources.ties import tie, untie
+from kvmha.stack.resources.vms import on_filesystem
+from kvmha.stack.vms.actions import leftovers
+from kvmha.stack.vms.domain import format as domain_format
+from kvmha.stack.vms.domain import overlays
+from kvmha.stack.vms.files import images, layers, places, vm_disks
+from kvmha.stack.vms.files.places import Copy
+from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS, Task
+from kvmha.stack.vms.libvirt import virtlockd
+from kvmha.stack.vms.libvirt.blocks import Blocks
+from kvmha.stack.vms.libvirt.format_virsh import Block
+
+
+@immutable
+class Move:
+    """``.moving.json``: the disk ``target`` (``vda``) moves from the file ``old`` to ``new``."""
+
+    target: str
+    old: str
+    new: str
+
+
+def begun(spec: ClusterSpec, vm: Vm) -> Move | None:
+    """Return the move that has not ended, if any; raise KvmhaError if its record is damaged."""
+    path = _record(spec, vm)
+    hint = (
+        f"check {vm.name} as in docs/reference/stored-formats.md#a-damaged-record-of-a-move, "
+        f"then: {records.removal(path)}"
+    )
+    return records.parse(Move, files.read(path), path, hint=hint)
+
+
+def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
+    """Raise Refused if ``copy`` would overwrite a file, or break a snapshot or a VM."""
+    old, record = copy.old, begun(spec, vm)
+    is_ours = record and copy.new in map(overlays.base_of, (record.old, record.new))
+    if not is_ours and (taken := layers.existing(copy.new)):
+        hint = "rename or remove whichever of the two files the VM should not use"
+        raise Refused(f"cannot move {old}: {taken[0]} already exists", hint=hint)
+    if old != overlays.file_of(copy.stored):
+        hint = f"undo the edit, and delete the snapshots first: salt-run kvmha.snapshots {vm.name}"
+        base = layers.chain(Runner(), overlays.file_of(copy.stored))[-1]
+        if Path(old).name != Path(copy.new).name or copy.disk.format not in ("", base.format):
+            raise Refused(f"cannot convert or rename {old} while it has snapshots", hint=hint)
+        if (image := images.inspect(old, format=base.format)) and image.refers:
+            text = f"cannot move {old} with its snapshots: it refers to {image.refers}"
+            raise Refused(text, hint=hint)
+    if copy.format == "raw" and Path(old).suffix != Path(copy.new).suffix == ".qcow2":
+        raise Refused(f"{copy.new} would be a raw file", hint="set format: qcow2 for the disk")
+    if copy.stored.xpath(".//encryption"):
+        hint = f"stop {vm.name}, move the file by hand, and deploy"
+        raise Refused(f"cannot move {old}: the copy would not be encrypted", hint=hint)
+    if copy.converts and copy.stored.xpath("shareable"):
+        raise Refused(f"cannot convert {old}: a shareable disk must be raw", hint="undo the edit")
+    leftovers.refuse_shared(spec, vm.name, old)
+
+
+def require_room(spec: ClusterSpec) -> None:
+    """Raise Refused unless the copies of all VMs fit, whichever nodes make them."""
+    try:
+        hint = f"free some space, change fewer disks at once, or {GROW}"
+        room.require(_needs(spec), "copying the disks", hint)
+    except room.NoRoom as error:
+        raise Refused(str(error)) from None
+
+
+def _needs(spec: ClusterSpec) -> Iterator[tuple[str, int]]:
+    for vm in spec.vms:
+        with suppress(KvmhaError, FileNotFoundError):  # its own plan tells; or it has just moved
+            for copy in (it for it in places.copies(spec, vm) if _mount_of(spec, it.new)):
+                needed = _used(copy.old)
+                if copy.format == "raw":  # QEMU allocates its holes
+                    image = images.inspect(copy.old, format=overlays.format_of(copy.stored))
+                    needed = max(copy.disk.size, image.size if image else 0)
+                yield copy.new, max(needed - _used(copy.new), 0)
+
+
+def _used(path: str) -> int:
+    return sum(Path(layer).stat().st_blocks for layer in layers.existing(path)) * values.SECTOR
+
+
+def _mount_of(spec: ClusterSpec, path: str) -> str:
+    """Return the mount point of the pillar that holds ``path``; nothing unless it is mounted."""
+    above = [item.mount for item in spec.storage.filesystems if path.startswith(f"{item.mount}/")]
+    mount = max(above, key=len, default="")
+    return mount if host.type_at(mount) else ""
+
+
+def move(
+    blocks: Blocks,
+    spec: ClusterSpec,
+    vm: Vm,
+    block: Block,
+    copy: Copy,
+    *,
+    task: Task,
+    runner: Runner,
+) -> float:
+    """Move ``block`` and its snapshots; return the seconds of the guest's pause."""
+    if not _mount_of(spec, copy.new):
+        text = f"the filesystem of {copy.new} is not mounted"
+        raise KvmhaError(text, hint="salt-run kvmha.status")
+    if blocks.is_paused(vm.name):
+        raise Refused(f"{vm.name} is paused", hint=f"virsh resume {vm.name}")
+    layer = overlays.layer_of(block.path)
+    new, advance = (
+        overlays.at_layer(copy.new, layer),
+        partial(task.advance, f"copying {block.target}"),
+    )
+    files.write(_record(spec, vm), records.text_of(Move(block.target, block.path, new)))
+    try:
+        files.make_folder(Path(new).parent)
+        with task.keeping_room(new):
+            if layer:
+                _copy_below(runner, task, block.path, new)
+            else:
+                vm_disks.note_format(spec, vm, new, copy.format)
+            blocks.mirror(vm.name, block.target, new, advance, copy.format)
+        files.sync(Path(new).parent)
+        # Written now, so that a full filesystem cannot keep the guest paused.
+        files.write(_draft(spec, vm), _xml_with(spec, vm, block.path, new, copy.format), mode=0o600)
+        # A pause would keep the copy's lease, and the resume would fail to acquire it again.
+        virtlockd.release(vm.name, new)
+        paused = time.monotonic()
+        blocks.pivot(vm.name, block.target)
+    finally:
+        resumed = finish(runner, blocks, spec, vm)
+    if not Path(new).exists():
+        raise KvmhaError(f"{vm.name} has stopped, and keeps {block.path}", hint=DEPLOY)
+    return resumed - paused
+
+
+def _copy_below(runner: Runner, task: Task, old: str, new: str) -> None:
+    """Copy all that the overlay ``old`` stands on, and make the empty overlay ``new`` on that."""
+    top, *below = layers.chain(runner, old)
+    stage, total = f"copying the snapshots of {Path(below[-1].path).name}", max(_used(old), 1)
+    for layer in below:
+        path = overlays.at_layer(new, overlays.layer_of(layer.path))
+        files.opened(path, "create").close()
+        with files.reading(layer.path) as source:  # by its name, cp would follow any link
+            runner.follow(
+                ["cp", "--sparse=always", f"/dev/fd/{source.fileno()}", path],
+                lambda _: task.report(stage, min(100 * _used(new) // total, 100)),
+                timeout=STALL_SECONDS,
+                descriptors=[source.fileno()],
+            )
+        files.sync(path)
+    layers.create(runner, new, below[0], top.size)
+
+
+def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
+    """End the move that was ``begun``: keep the file that the guest uses, and delete the other.
+
+    Of a guest that has stopped or migrated, the XML names that file. Returns the monotonic time at
+    which the guest ran again.
+    """
+    record = begun(spec, vm)
+    assert record is not None
+    both, running = {record.old, record.new}, blocks.end_mirror(vm.name, record.target)
+    root = _stored(spec, vm) if running is None else running
+    disks = [it for it in root.xpath("devices/disk[source/@file]") if overlays.file_of(it) in both]
+    if len(disks) != 1:
+        text = f"{vm.name} uses both or neither of {record.old} and {record.new}"
+        raise Refused(
+            text, hint=f"delete the files that are no longer needed, then {_record(spec, vm)}"
+        )
+    used = overlays.file_of(disks[0])
+    (spare,) = both - {used}
+    if text := _xml_with(spec, vm, spare, used, overlays.format_of(disks[0])):
+        files.sync(used)
+        if files.read(_draft(spec, vm)) != text:
+            files.write(_draft(spec, vm), text, mode=0o600)
+        files.rename(_draft(spec, vm), xml_path(spec, vm))
+    blocks.resume(vm.name)
+    resumed = time.monotonic()
+    files.remove(_draft(spec, vm))
+    for path in layers.existing(spare):
+        files.remove(path)
+    if Path(spare).parent.is_dir() and not any(Path(spare).parent.iterdir()):
+        files.remove_folder(Path(spare).parent)
+    release_filesystems(runner, spec, vm)
+    files.remove(_record(spec, vm))
+    return resumed
+
+
+def _stored(spec: ClusterSpec, vm: Vm) -> domain_format.Element:
+    path = xml_path(spec, vm)
+    return domain_format.parse(files.read(path) or "", where=path)
+
+
+def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str, format: str) -> str:
+    """Return the domain XML with the file ``new`` for ``old``; nothing if it does not name that."""
+    root = _stored(spec, vm)
+    named = root.xpath("devices/disk[source/@file=$old]", old=old)
+    for disk in named:
+        overlays.point(disk, new, format)
+    return domain_format.render(root) if named else ""
+
+
+def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+    """Tie ``vm`` to where its disks go; in a highstate, no other state may have done that yet."""
+    tie(runner, [it for item in spec.filesystems_of_disks(vm) for it in on_filesystem(vm, item)])
+
+
+def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
+    """Delete the constraints that tie ``vm`` to filesystems which its disks have left.
+
+    Not before: Pacemaker could unmount one below the running guest.
+    """
+    left = [item for item in spec.storage.filesystems if item not in spec.filesystems_of_disks(vm)]
+    if not any(places.copies(spec, vm)):
+        untie(runner, vm.name, {it.id for item in left for it in on_filesystem(vm, item)})
+
+
+def _draft(spec: ClusterSpec, vm: Vm) -> Path:
+    return Path(spec.folder_of(vm), ".moving.xml")
+
+
+def _record(spec: ClusterSpec, vm: Vm) -> Path:
+    return Path(spec.folder_of(vm), places.MOVING)

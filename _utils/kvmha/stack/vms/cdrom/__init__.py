@@ -1,1 +1,0 @@
-"""The CD drive of a VM, its medium, and booting from it. See ADR 102."""

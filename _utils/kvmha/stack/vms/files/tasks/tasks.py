@@ -1,0 +1,229 @@
+"""A task while it runs. It holds its VM's lock and no other. See ADR 72."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from dataclasses import replace
+from pathlib import Path
+from typing import TypeVar
+
+from kvmha.core import files, records
+from kvmha.core.errors import KvmhaError, Refused, TimedOut, of_system
+from kvmha.stack.history import caller
+from kvmha.stack.history.recording import on_host
+from kvmha.stack.host import room
+from kvmha.stack.vms.files.tasks import lock
+from kvmha.stack.vms.files.tasks.child import Advance, in_child
+from kvmha.stack.vms.files.tasks.record import (
+    CANCELLED,
+    DONE,
+    FAILED,
+    GIVING_WAY,
+    INTERRUPTED,
+    RUNNING,
+    Record,
+)
+
+R = TypeVar("R")
+STALL_SECONDS = 600.0  # a NAS reboots in less
+_CHECK_SECONDS, _REPORT_SECONDS = 0.5, 5.0
+_KEPT_SECONDS = 30 * 86_400  # for a record
+_LEAVING = Path("/run/kvmha/leaving")
+_LEAVING_SECONDS = 300  # by then the node is in standby
+_RECORDS = ".tasks"
+_ON_FAILURE: ContextVar[Callable[[Record], None]] = ContextVar("on_failure", default=lambda _: None)
+
+
+class Cancelled(Refused):
+    """A person or another job has ended the task. That is no failure."""
+
+
+class Task:
+    """The work calls ``advance`` or ``check`` about every second; these raise to end it."""
+
+    def __init__(self, folder: str, record: Record, tell: Callable[[str], None]) -> None:
+        self.record, self._folder, self._tell = record, folder, tell
+        self._guards: list[Callable[[], None]] = []
+        self._position, self._may_cancel = ("", 0), True
+        self._advanced = self._reported = time.monotonic()
+        self._checked = 0.0
+
+    def advance(self, stage: str, done: int = 0, total: int = 0) -> None:
+        """Say how far ``stage`` ("copying vda") is, in any unit; then ``check``.
+
+        Raises TimedOut if that has been the same for too long.
+        """
+        now = time.monotonic()
+        if (stage, done) != self._position:
+            self._position, self._advanced = (stage, done), now
+        elif now > self._advanced + STALL_SECONDS:
+            raise TimedOut(f"{stage} has made no progress for {STALL_SECONDS:g} s")
+        self._show(stage, min(100 * done // total, 100) if total else 0)
+
+    def report(self, stage: str, percent: int = 0) -> None:
+        """Like ``advance``, for work that has a limit of its own, such as ``Runner.follow``."""
+        self._advanced = time.monotonic()
+        self._show(stage, percent)
+
+    def enter(self, stage: str) -> None:
+        """Begin a short stage that must not be left out, even if the task was cancelled."""
+        self.write(replace(self.record, stage=stage, percent=0))
+        self._tell(f"{self.record.vm}: {stage}")
+
+    def _show(self, stage: str, percent: int) -> None:
+        now = time.monotonic()
+        is_due = now >= self._reported + _REPORT_SECONDS and percent != self.record.percent
+        if is_due or stage != self.record.stage:
+            self._reported = now
+            self.write(replace(self.record, stage=stage, percent=percent))
+        if is_due:
+            self._tell(f"{self.record.vm}: {stage}: {percent} %")
+        self.check()
+
+    def check(self) -> None:
+        """Raise Cancelled, or the error of a guard, if the task must end."""
+        if (now := time.monotonic()) < self._checked + _CHECK_SECONDS:
+            return
+        self._checked = now
+        asked = lock.asked_to_end(self._folder) if self._may_cancel else ""
+        if reason := _ended_since(self.record.began) or asked:
+            raise Cancelled(f"the {self.record.kind} of {self.record.vm} was cancelled {reason}")
+        for guard in self._guards:
+            guard()
+
+    @contextmanager
+    def guarded(self, guard: Callable[[], None]) -> Iterator[None]:
+        """Let ``check`` call ``guard`` during the block."""
+        self._guards.append(guard)
+        try:
+            yield
+        finally:
+            self._guards.remove(guard)
+
+    @contextmanager
+    def keeping_room(self, *folders: str | Path) -> Iterator[None]:
+        """End the task if one of ``folders`` is down to its reserve during the block."""
+        with self.guarded(lambda: room.keep_reserve(folders)):
+            yield
+
+    @contextmanager
+    def not_cancelled(self) -> Iterator[None]:
+        """Ignore cancellations, except ``end_all``, where they would leave the VM unusable."""
+        self._checked = 0.0
+        self.check()
+        before, self._may_cancel = self._may_cancel, False
+        try:
+            yield
+        finally:
+            self._may_cancel = before
+
+    def apart(self, work: Callable[[Advance], R], place: str | Path) -> R:
+        """Do ``work`` on the storage ``place``, which may hang: see ``in_child``."""
+        self._advanced = time.monotonic()
+        return in_child(work, place, STALL_SECONDS, on_advance=self.advance, on_tick=self.check)
+
+    def conclude(self, outcome: str) -> None:
+        """Give the result that is listed when the task has ended."""
+        self.record = replace(self.record, outcome=outcome)
+
+    def write(self, record: Record) -> None:
+        """Replace the record. A full filesystem does not end the task that may make room."""
+        self.record = record
+        with suppress(KvmhaError, OSError):
+            files.write(_path(self._folder, record.kind), records.text_of(record))
+
+
+@contextmanager
+def running(
+    folder: str, kind: str, node: str, tell: Callable[[str], None], subject: str = ""
+) -> Iterator[Task]:
+    """Lock the VM of ``folder``, which need not exist, and record how the block ends."""
+    record = Record(Path(folder).name, kind, node, time.time(), subject, user=caller.current().user)
+    if kind in GIVING_WAY and (reason := _ended_since(record.began - _LEAVING_SECONDS)):
+        text = f"the tasks on {node} have just been cancelled {reason}"
+        raise Refused(text, hint=f"repeat the {kind} in five minutes")
+    title = " ".join(filter(None, (kind, subject, f"of {record.vm} on {node}")))
+    with lock.vm_lock(folder, record.job), on_host(kind, title, [record.vm]) as recording:
+        task = Task(folder, record, tell)
+        task.write(record)
+        _forget_old(_path(folder, kind).parent)
+        try:
+            yield task
+        except Exception as error:
+            state = CANCELLED if isinstance(error, Cancelled) else FAILED
+            text = str(of_system(error) if isinstance(error, OSError) else error)
+            task.write(replace(task.record, state=state, ended=time.time(), outcome=text))
+            recording.end(state, text)
+            if state == FAILED:
+                _ON_FAILURE.get()(task.record)
+            raise
+        task.write(replace(task.record, state=DONE, ended=time.time()))
+        recording.end(DONE, task.record.outcome)
+
+
+@contextmanager
+def watched(on_failure: Callable[[Record], None]) -> Iterator[None]:
+    """Call ``on_failure`` for each task that fails during the block."""
+    token = _ON_FAILURE.set(on_failure)
+    try:
+        yield
+    finally:
+        _ON_FAILURE.reset(token)
+
+
+def end_all(reason: str) -> None:
+    """Cancel the tasks of this node, which is about to unmount; for a while, no backup begins.
+
+    This touches no cluster storage, which blocks without quorum.
+    """
+    files.write(_LEAVING, reason)
+
+
+def admit() -> None:
+    """Undo ``end_all`` for new backups."""
+    files.remove(_LEAVING)
+
+
+def _ended_since(moment: float) -> str:
+    with suppress(OSError):
+        if _LEAVING.stat().st_mtime >= moment:
+            return files.read(_LEAVING) or ""
+    return ""
+
+
+def listed(mount: str) -> Iterator[Record]:
+    """Yield the tasks on a filesystem; one that has lost its lock is interrupted."""
+    for path in sorted(Path(mount, _RECORDS).glob("*.json")):
+        record = _read(path)
+        if record and record.state == RUNNING:
+            is_alive = lock.holder(f"{mount}/{path.name.rpartition('@')[0]}") == record.job
+            again = _read(path)  # it may have ended meanwhile
+            if not is_alive and again == record:
+                again = replace(record, state=INTERRUPTED, outcome=record.next_step)
+            record = again
+        if record:
+            yield record
+
+
+def _forget_old(folder: Path) -> None:
+    with suppress(OSError):
+        for path in folder.iterdir():
+            if path.stat().st_mtime < time.time() - _KEPT_SECONDS:
+                files.remove(path)
+
+
+def latest(folder: str, kind: str) -> Record | None:
+    """Return the latest task of ``kind`` on the VM of ``folder``, as it was recorded."""
+    return _read(_path(folder, kind))
+
+
+def _read(path: Path) -> Record | None:
+    return records.parse_cache(Record, files.read(path), path)
+
+
+def _path(folder: str, kind: str) -> Path:
+    vm, word = Path(folder), kind.replace(" ", "-")
+    return vm.with_name(_RECORDS) / f"{vm.name}@{word}.json"

@@ -1,0 +1,1 @@
+"""Validation rules and warnings for the pillar's VMs and libvirt settings."""
