@@ -19,7 +19,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import gates
 from kvmha.observing.readers import host as readers_host
 from kvmha.observing.readers.on_node import observe
-from kvmha.operations.deployment.system_layout import node_layout
+from kvmha.operations.steps.layout import node_layout
 from kvmha.stack import handlers
 from kvmha.stack.host import platforms
 from kvmha.stack.host.homes import housed

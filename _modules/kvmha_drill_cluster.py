@@ -4,7 +4,7 @@ from typing import Any
 
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import disruptive, user_errors
-from kvmha.operations.drills import system_orders
+from kvmha.operations.drills import orders
 from kvmha.stack.node_calls import Minion
 
 __opts__: dict[str, Any]
@@ -23,5 +23,5 @@ def enable_fencing() -> dict[str, Any]:
 
         salt ha-host1 kvmha_drill_cluster.enable_fencing confirm=alpha
     """
-    system_orders.enable_fencing(Minion())
+    orders.enable_fencing(Minion())
     return {"fencing": True}

@@ -10,7 +10,7 @@ from typing import Any
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
 from kvmha.jobs.salt_adapter.step_context import step_context
-from kvmha.operations.host.removal.handler import FormerNodes
+from kvmha.operations.steps.former_nodes_handler import FormerNodes
 
 __virtual__ = virtual(globals())
 _here = partial(step_context, globals())

@@ -9,8 +9,8 @@ from kvmha.core.errors import KvmhaError
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import user_errors
-from kvmha.operations.cluster.status import on_master as status
-from kvmha.operations.deployment import sls
+from kvmha.operations.status import on_master as status
+from kvmha.operations.steps import sls
 from kvmha.stack.pillar import load_own
 
 __opts__: dict[str, Any]

@@ -15,9 +15,9 @@ from kvmha.jobs.salt_adapter.modules import user_errors
 from kvmha.observing.facts.aspects import LOCAL, USUAL, Aspect
 from kvmha.observing.readers.on_node import observe
 from kvmha.operations.cluster.first_pillar import on_node as first_pillar
-from kvmha.operations.cluster.status import on_node
-from kvmha.operations.deployment.system_layout import highstate_leader
-from kvmha.operations.deployment.system_node_plan import report
+from kvmha.operations.status import on_node
+from kvmha.operations.steps.layout import highstate_leader
+from kvmha.operations.steps.node_plan import report
 from kvmha.stack.host import platforms
 from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar import load_own

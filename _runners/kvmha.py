@@ -57,20 +57,20 @@ def deploy(
         salt-run kvmha.deploy test=True --out=json
         salt-run kvmha.deploy allow='{resource_restart: [db1]}'
     """
-    from kvmha.operations.deployment import report as deployment_report
+    from kvmha.operations.plans import report as plans_report
 
     began = time.monotonic()
     if test and is_for_people(__opts__, "deploy"):
         return _plan("deploy", pillar, minion, allow, details)
     versions = {"salt": salt_version, "kvmha": kvmha.__version__}
     if test:
-        from kvmha.operations.deployment.system_plan import with_vm_hosts
+        from kvmha.operations.deployment.planner import with_vm_hosts
 
         answer = answer_of(__opts__, with_vm_hosts, pillar, minion, allow=allow)
-        report = deployment_report.of_preview(answer, seconds=time.monotonic() - began)
+        report = plans_report.of_preview(answer, seconds=time.monotonic() - began)
         return exit_status(__context__, report["result"]) | report | {"versions": versions}
     if attendant.current().can_be_asked:
-        from kvmha.operations.deployment.system_question import ask
+        from kvmha.operations.deployment.question import ask
 
         answer = answer_of(__opts__, ask, pillar, minion, allow=allow, details=details)
         allow = answer.pop("allow", allow)
@@ -78,10 +78,10 @@ def deploy(
             return exit_status(__context__, "problems" not in answer) | answer
         began = time.monotonic()
     results = _orchestrate("kvmha", (pillar or {}) | {"kvmha_allow": allow}, minion)
-    report = deployment_report.of_run(results, seconds=time.monotonic() - began)
+    report = plans_report.of_run(results, seconds=time.monotonic() - began)
     report |= {"failures": [with_file(__opts__, line) for line in report["failures"]]}
     report["outline"]["refusal"] = with_file(__opts__, report["outline"]["refusal"])
-    _print(deployment_report.text(report, details=details))
+    _print(plans_report.text(report, details=details))
     status = exit_status(__context__, report["result"])
     if _is_printed("deploy"):
         return status
@@ -117,10 +117,11 @@ def plan(
 
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:
-    from kvmha.operations.deployment import preview, system_plan
+    from kvmha.operations.deployment import planner
+    from kvmha.operations.plans import preview
 
     skips = function == "plan"
-    answer = answer_of(__opts__, system_plan.plan, pillar, minion, allow=allow, skip_dead=skips)
+    answer = answer_of(__opts__, planner.plan, pillar, minion, allow=allow, skip_dead=skips)
     status = exit_status(__context__, answer.get("result", False))
     is_text = "plan" in answer and is_for_people(__opts__, function)
     return status | ({"plan": preview.text(answer, details=details)} if is_text else answer)
@@ -161,14 +162,14 @@ def migration_matrix(pillar: dict[str, Any] | None = None, minion: str = "") -> 
 
         salt-run kvmha.migration_matrix
     """
-    from kvmha.operations.deployment import report as deployment_report
+    from kvmha.operations.plans import report as plans_report
 
     results = _orchestrate("kvmha.orch.migration", pillar or {}, minion)
-    report = deployment_report.of_run(results, seconds=0.0)
+    report = plans_report.of_run(results, seconds=0.0)
     lines = report["failures"] or [
         state["comment"]
         for tag, state in results.items()
-        if deployment_report.function_of(tag) == "kvmha.migration_possible"
+        if plans_report.function_of(tag) == "kvmha.migration_possible"
     ]
     return exit_status(__context__, report["result"]) | {"matrix": "\n".join(lines).splitlines()}
 
@@ -279,7 +280,7 @@ def status(
         salt-run kvmha.status drift=False --out=json
     """
     from kvmha.observing.views import text as views_text
-    from kvmha.operations.cluster.status import on_master as status_master
+    from kvmha.operations.status import on_master as status_master
 
     answer = answer_of(__opts__, status_master.status, pillar, minion, silent=silent, drift=drift)
     if "snapshot" in answer and is_for_people(__opts__, "status"):
@@ -317,14 +318,15 @@ def support(
     """
     from kvmha.observing.views import support as views_support
     from kvmha.observing.views import text as views_text
-    from kvmha.operations.cluster.status import on_master as status_master
-    from kvmha.operations.deployment import preview, system_plan
+    from kvmha.operations.deployment import planner
+    from kvmha.operations.plans import preview
+    from kvmha.operations.status import on_master as status_master
 
     try:
         target = own_path(__opts__, str(path))
         facts = answer_of(__opts__, status_master.support, pillar, minion, silent=silent)
         if "nodes" in facts:
-            plan_ = answer_of(__opts__, system_plan.plan, pillar, minion)
+            plan_ = answer_of(__opts__, planner.plan, pillar, minion)
             facts["plan"] = (
                 preview.text(plan_, details=True)
                 if "plan" in plan_
@@ -368,7 +370,7 @@ def explain(
 
         salt-run kvmha.explain web1
     """
-    from kvmha.operations.cluster.status import on_master as status_master
+    from kvmha.operations.status import on_master as status_master
 
     answer = answer_of(__opts__, status_master.explain, pillar, minion, vm=vm, silent=silent)
     if "text" in answer and is_for_people(__opts__, "explain"):
@@ -404,7 +406,7 @@ def watch(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.watch
         salt-run kvmha.watch interval=2 | tee events.log
     """
-    from kvmha.operations.cluster.watch.on_master import follow
+    from kvmha.operations.watch.on_master import follow
 
     options: dict[str, Any] = {"interval": interval, "count": count, "light": light}
     with progress.awaiting(None):

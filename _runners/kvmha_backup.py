@@ -32,7 +32,7 @@ def backup(reason: str = "on request", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.backup reason='before the move to rack 7'
     """
-    from kvmha.operations.cluster.config_backup import on_master as config_backup
+    from kvmha.operations.config_backup import on_master as config_backup
 
     answer = answer_of(__opts__, config_backup.take, None, minion, reason=reason)
     if not answer.get("backup") and not answer["problems"]:
@@ -52,7 +52,7 @@ def backups(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.backups
     """
-    from kvmha.operations.cluster.config_backup import on_master as config_backup
+    from kvmha.operations.config_backup import on_master as config_backup
 
     return _ended(answer_of(__opts__, config_backup.listed, None, minion))
 
@@ -71,7 +71,7 @@ def diff(old: str, new: str = "", minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.diff 2026-12-01 2026-12-24T22:00
     """
-    from kvmha.operations.cluster.config_backup import on_master as config_backup
+    from kvmha.operations.config_backup import on_master as config_backup
 
     return job(__opts__, __context__, "diff", config_backup.diff, minion, old=old, new=new)
 
@@ -123,7 +123,7 @@ def unpack(date: str, path: str, minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.unpack 2026-12-24 /var/tmp/alpha
     """
-    from kvmha.operations.cluster.config_backup import on_master as config_backup
+    from kvmha.operations.config_backup import on_master as config_backup
 
     return _ended(answer_of(__opts__, config_backup.unpack, None, minion, date=date, path=path))
 
@@ -144,7 +144,7 @@ def drift(minion: str = "") -> dict[str, Any]:
 
         salt-run kvmha.drift
     """
-    from kvmha.operations.cluster.status import drift as status_drift
+    from kvmha.operations.status import drift as status_drift
 
     answer = answer_of(__opts__, status_drift.check, None, minion)
     status = exit_status(__context__, not (answer["problems"] or answer["drift"]))

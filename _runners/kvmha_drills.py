@@ -43,8 +43,8 @@ def acceptance_test(
         salt-run kvmha.acceptance_test allow=resource_restart test=True
         salt-run kvmha.acceptance_test allow=resource_restart confirm=alpha
     """
-    from kvmha.operations.cluster.acceptance import on_master as acceptance
-    from kvmha.operations.cluster.acceptance import page
+    from kvmha.operations.acceptance import on_master as acceptance
+    from kvmha.operations.acceptance import page
 
     options: dict[str, Any] = {"confirm": confirm, "test": test, "allow": allow, "again": again}
     answer = answer_of(__opts__, acceptance.apply, None, minion, **options)
@@ -74,7 +74,7 @@ def prove_failover(
         salt-run kvmha.prove_failover test=True
         salt-run kvmha.prove_failover confirm=alpha
     """
-    from kvmha.operations.deployment import system_failover as failover
+    from kvmha.operations.deployment import failover_test as failover
 
     answer = answer_of(
         __opts__,
@@ -195,16 +195,16 @@ def report(
         salt-run kvmha.report drill=partition3-20261127T190000Z junit=drill.xml
         salt-run kvmha.report now=True path=/var/tmp/cluster.html
     """
-    from kvmha.operations.cluster.status.page import report_cluster
-    from kvmha.operations.drills import system_records as drill_records
+    from kvmha.operations.drills import store
     from kvmha.operations.drills.report import on_master as reports
+    from kvmha.operations.status.page import report_cluster
 
     try:
         targets = [own_path(__opts__, str(name)) for name in (path, junit)]
         if now:
             answer = answer_of(__opts__, report_cluster, None, minion, path=targets[0])
         else:
-            folder = drill_records.folder_of(__opts__["cachedir"])
+            folder = store.folder_of(__opts__["cachedir"])
             answer = reports.report_drill(folder, str(drill), path=targets[0], junit=targets[1])
     except (KvmhaError, OSError) as error:
         return exit_status(__context__, False) | {"problems": [str(error)]}

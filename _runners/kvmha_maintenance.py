@@ -77,7 +77,7 @@ def check_filesystem(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt-run kvmha.check_filesystem vmstore test=True
     """
-    from kvmha.operations.cluster.filesystem_check import on_master as filesystem_check
+    from kvmha.operations.storage.filesystem_check import on_master as filesystem_check
 
     options = {"name": name, "repair": repair, "end": end, "allow": allow, "confirm": confirm}
     return _job("check_filesystem", filesystem_check.apply, minion, test=test, **options)

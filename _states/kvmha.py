@@ -20,13 +20,11 @@ from kvmha.jobs.salt_adapter.states import (
     when_due,
 )
 from kvmha.operations.cluster.key import on_master as cluster_key
-from kvmha.operations.deployment import system_completion as completion
-from kvmha.operations.deployment import system_copies as copies
-from kvmha.operations.deployment import system_failover as failover
-from kvmha.operations.deployment import system_plan as plan
-from kvmha.operations.deployment import system_survey
-from kvmha.operations.deployment.system_states import run_states
+from kvmha.operations.deployment import completion, copies, planner
+from kvmha.operations.deployment import failover_test as failover
 from kvmha.operations.host.rolling_restart import on_master as restart
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.state_runs import run_states
 from kvmha.operations.vm.migration import on_master as migration
 
 __context__: dict[str, Any]
@@ -159,7 +157,7 @@ def spec_valid(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
           kvmha.spec_valid: []
     """
     return checked(
-        name, missing=lambda: _master().call(system_survey.pillar_problems, spec=spec), test=False
+        name, missing=lambda: _master().call(surveying.pillar_problems, spec=spec), test=False
     )
 
 
@@ -216,7 +214,7 @@ def planned(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
         Everything is planned and permitted:
           kvmha.planned: []
     """
-    return {"name": name} | _master().call(plan.as_state, spec=spec)
+    return {"name": name} | _master().call(planner.as_state, spec=spec)
 
 
 @when_due

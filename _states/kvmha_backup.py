@@ -6,8 +6,8 @@ from kvmha.jobs import excuses
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.states import user_errors
-from kvmha.operations.cluster.config_backup import on_master as config_backup
-from kvmha.operations.cluster.status import drift
+from kvmha.operations.config_backup import on_master as config_backup
+from kvmha.operations.status import drift
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]

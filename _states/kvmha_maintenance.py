@@ -7,10 +7,10 @@ from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.states import converged, when_due
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
-from kvmha.operations.cluster.filesystem_removal import on_master as filesystem_removal
-from kvmha.operations.cluster.storage_growth import on_master as growth
-from kvmha.operations.deployment import system_qdevice as qdevice
+from kvmha.operations.deployment import qdevice
 from kvmha.operations.host.removal import on_master as removal
+from kvmha.operations.storage.filesystem_removal import on_master as filesystem_removal
+from kvmha.operations.storage.storage_growth import on_master as growth
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]

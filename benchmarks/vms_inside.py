@@ -32,7 +32,7 @@ from kvmha.core import files
 ROOT = Path(__file__).resolve().parent.parent
 FOLDER, MOUNT = Path("/srv"), "/srv/vmstore"
 NODES = ("ha-host1", "ha-host2", "ha-host3")
-_SURVEY = "operations.deployment.system_node_plan.survey"
+_SURVEY = "operations.steps.node_plan.survey"
 _CIB, _ANSWER, _JOB = FOLDER / "cib.xml", FOLDER / "answer", "1"
 
 
@@ -120,7 +120,7 @@ def master(count: int, new: int) -> dict[str, float]:
     from kvmha.jobs.salt_adapter.master import Master  # noqa: PLC0415
     from kvmha.jobs.salt_adapter.signed_client import SignedClient  # noqa: PLC0415
     from kvmha.jobs.salt_adapter.world import SaltWorld  # noqa: PLC0415
-    from kvmha.operations.deployment import system_plan  # noqa: PLC0415
+    from kvmha.operations.deployment import planner  # noqa: PLC0415
 
     opts = _options("master", count) | {"__role": "master"}
     files.write(opts["conf_file"], json.dumps({key: opts[key] for key in _SHARED}))
@@ -142,9 +142,7 @@ def master(count: int, new: int) -> dict[str, float]:
 
     with SignedClient(opts["conf_file"], list(NODES)) as client:
         began = time.process_time()
-        plan = system_plan.plan(
-            Master(opts, opts["pillar"], simulation=Recorded(opts["conf_file"]))
-        )
+        plan = planner.plan(Master(opts, opts["pillar"], simulation=Recorded(opts["conf_file"])))
         seconds = time.process_time() - began
     named = {change["address"] for change in plan["plan"] if "guest" in change["address"]}
     expected = {f"{kind}guest{count - 1:04}" for kind in ("domain:", "cib:primitive/vm-")}

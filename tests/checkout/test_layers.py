@@ -39,14 +39,14 @@ DECISIONS = """
     stack/corosync/export stack/corosync/misplaced stack/host_health/verdict
     stack/notifications/state stack/storage/multipath/renames
     stack/resources/transition/outcome stack/resources/transition/steering
-    operations/cli/arguments operations/cluster/filesystem_removal/uses
-    operations/cluster/config_backup/objects
+    operations/cli/arguments operations/storage/filesystem_removal/uses
+    operations/config_backup/objects
     operations/cluster/first_pillar/questions operations/cluster/pillar_check/assessment
-    operations/cluster/watch/frame operations/cluster/watch/watch operations/vm/adoption/verdict
+    operations/watch/frame operations/watch/watch operations/vm/adoption/verdict
     operations/vm/migration/joining operations/vm/rename/substitution
 """.split()  # noqa: SIM905
 # The table of steps names the handlers that do I/O, and calls none of them.
-TABLE = "operations/deployment/stages"
+TABLE = "operations/steps/stages"
 # The files of core with which others reach outside, and what decisions may import, and why.
 CORE_SYSTEM = {"files", "runner", "in_parallel", "signals", "fingerprint"}
 EXCEPTIONS = {

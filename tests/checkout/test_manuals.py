@@ -6,8 +6,8 @@ import re
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Plan
-from kvmha.operations.deployment import cluster_plan, preview
-from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.operations.plans import cluster_plan, preview
+from kvmha.operations.plans.cluster_plan import CLUSTER, Part
 from kvmha.stack.corosync import desired, diff
 from kvmha.stack.fencing import desired_sbd as sbd
 from kvmha.stack.pacemaker.cib import document as cib

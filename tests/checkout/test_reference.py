@@ -81,17 +81,17 @@ def test_every_code_of_the_status_is_on_its_page():
         "observing/problems/settings.py",
         "observing/problems/pinned.py",
         "observing/problems/placement_rules.py",
-        "operations/cluster/status/on_master.py",
+        "operations/status/on_master.py",
         *("jobs/silence.py", "operations/vm/migration/starts.py"),
         *(
-            "operations/deployment/preflight.py",
+            "operations/steps/preflight.py",
             "observing/problems/capacity.py",
             "operations/vm/migration/joining.py",
         ),
         *(
-            "operations/deployment/cluster_plan.py",
-            "operations/deployment/default_leases.py",
-            "operations/deployment/system_plan.py",
+            "operations/plans/cluster_plan.py",
+            "operations/steps/default_leases.py",
+            "operations/deployment/planner.py",
             "operations/deployment/running_vms.py",
         ),
     )

@@ -30,8 +30,7 @@ EXCEPTIONS = {
         "tests/unit/operations/cluster/adoption/test_desired.py makes its pillars"
     ),
     "ClusterSpec.backups": (
-        "tests/contract/operations/cluster/config_backup/test_restore.py:"
-        " a limit, no part of a document"
+        "tests/contract/operations/config_backup/test_restore.py: a limit, no part of a document"
     ),
     "Storage.dlm_protocol": "tests/long/test_settings_live.py needs a running DLM",
     "Consent.adopt": "tests/contract/stack/disks/test_whose_disk.py needs real disks",

@@ -21,7 +21,7 @@ from kvmha.jobs.run_record import Run
 from kvmha.jobs.salt_adapter import signed_client
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.deployment.decisions import Move
+from kvmha.operations.plans.decisions import Move
 from kvmha.operations.vm.migration import on_master as vm_migration
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import vms

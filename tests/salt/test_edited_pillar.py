@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from kvmha.operations.deployment.stages import steps
+from kvmha.operations.steps.stages import steps
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import digest
 from tests.salt import live

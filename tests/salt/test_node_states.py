@@ -14,8 +14,8 @@ import salt.loader
 
 from kvmha.core.fingerprint import fingerprint
 from kvmha.core.plan import Plan
-from kvmha.operations.deployment.system_failover_node import fence_and_measure
-from kvmha.operations.deployment.system_node_plan import survey
+from kvmha.operations.deployment.failover_node import fence_and_measure
+from kvmha.operations.steps.node_plan import survey
 from kvmha.stack import node_calls
 from kvmha.stack.host import host, kernel, packages
 from kvmha.stack.pacemaker.cib.document import EMPTY

@@ -12,7 +12,7 @@ import pytest
 import salt.version
 
 from kvmha.jobs.seal import Keys
-from kvmha.operations.cluster.config_backup.store import Store
+from kvmha.operations.config_backup.store import Store
 from kvmha.stack.corosync import desired, format_conf
 from kvmha.stack.pillar import load
 from tests.salt.own_master import NODE, Site, free_port

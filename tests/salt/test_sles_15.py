@@ -7,7 +7,7 @@ import pytest
 from kvmha.core import runner
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.operations.deployment import system_node_plan
+from kvmha.operations.steps import node_plan
 from kvmha.stack.corosync import corosync
 from kvmha.stack.pillar import load
 from tests.salt.conftest import GRAINS, ROOT
@@ -91,7 +91,7 @@ def test_before_installation_the_platform_decides(tmp_path, monkeypatch, example
 
 
 def test_a_node_reports_new_gfs2_and_a_kernel_without_tcp_over_links(host, monkeypatch):
-    monkeypatch.setattr(system_node_plan, "dlm_tcp_takes_links", lambda _: False)
+    monkeypatch.setattr(node_plan, "dlm_tcp_takes_links", lambda _: False)
     facts = host({"storage.filesystems[0].type": "gfs2"})["kvmha_observe.plan"]()
     assert "only from SLES 15 SP7" in facts["refused"][0]
     assert facts["tcp_over_links"] is False

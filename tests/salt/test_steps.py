@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from kvmha.observing.readers import host
-from kvmha.operations.deployment.stages import rows, steps
+from kvmha.operations.steps.stages import rows, steps
 from kvmha.stack.corosync.corosync import CONF
 from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.handlers.corosync import Conf

@@ -8,7 +8,7 @@ from typing import Any
 
 from kvmha.core.plan import Change, Disruption
 from kvmha.model.cluster import ClusterSpec
-from kvmha.operations.deployment import cluster_wide
+from kvmha.operations.plans import cluster_wide
 from kvmha.stack.corosync import desired as corosync_desired
 from kvmha.stack.corosync import diff, format_conf
 from kvmha.stack.services import desired_restarts

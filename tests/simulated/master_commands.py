@@ -13,7 +13,8 @@ import yaml
 from kvmha.core.wait import eventually
 from kvmha.jobs import lock
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.operations.deployment import report, sls
+from kvmha.operations.plans import report
+from kvmha.operations.steps import sls
 from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.simulated.real_modules import salt_module

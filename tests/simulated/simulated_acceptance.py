@@ -14,8 +14,8 @@ from kvmha.core.runner import Runner
 from kvmha.observing.facts.aspects import Settings
 from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.operations.cluster.acceptance import folder, on_node
-from kvmha.operations.cluster.acceptance.record import Audit
+from kvmha.operations.acceptance import folder, on_node
+from kvmha.operations.acceptance.record import Audit
 from kvmha.operations.deployment.failover import Times
 from kvmha.stack import node_calls
 from kvmha.stack.handlers.domain import Domain

@@ -7,9 +7,9 @@ from dataclasses import replace
 from kvmha.core import xml_text
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.operations.cluster.config_backup import objects as backup_objects
-from kvmha.operations.cluster.config_backup import restore
-from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.config_backup import objects as backup_objects
+from kvmha.operations.config_backup import restore
+from kvmha.operations.config_backup.reading import NodeConfig
 from tests.simulated.simulated_node import Node
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from kvmha.operations.cluster.filesystem_check.fsck import Outcome
+from kvmha.operations.storage.filesystem_check.fsck import Outcome
 from kvmha.stack.storage.storage import filesystem
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Node

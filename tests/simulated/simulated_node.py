@@ -32,10 +32,10 @@ from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.observing.facts.crm import reasons_in
 from kvmha.observing.facts.leader import seen_by
 from kvmha.observing.facts.snapshot import ObservedNode
-from kvmha.operations.deployment import cluster_wide, survey
-from kvmha.operations.deployment.stages import steps
 from kvmha.operations.host.patch.on_node import Updated
-from kvmha.operations.host.removal.on_node import Departure
+from kvmha.operations.plans import cluster_wide, survey
+from kvmha.operations.steps.former_nodes import Departure
+from kvmha.operations.steps.stages import steps
 from kvmha.stack.corosync import node_key
 from kvmha.stack.migration.offers import Offer
 from kvmha.stack.pacemaker import archive

@@ -27,8 +27,8 @@ from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.readers import on_node as readers
-from kvmha.operations.cluster.config_backup.store import Store
-from kvmha.operations.deployment.system_node_plan import survey
+from kvmha.operations.config_backup.store import Store
+from kvmha.operations.steps.node_plan import survey
 from kvmha.operations.vm.listing import on_node as listing
 from kvmha.stack import node_calls
 from kvmha.stack.handlers.corosync import Conf

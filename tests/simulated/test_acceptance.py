@@ -15,8 +15,8 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.operations.cluster.acceptance import checks
-from kvmha.operations.cluster.acceptance.record import FILE
+from kvmha.operations.acceptance import checks
+from kvmha.operations.acceptance.record import FILE
 from kvmha.stack.pillar.acceptance_vm import NAME
 from tests.simulated.simulated_acceptance import BACKUP, HOME
 from tests.simulated.simulated_world import Killed

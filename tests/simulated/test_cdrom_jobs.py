@@ -8,7 +8,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.operations.deployment import system_installations
+from kvmha.operations.deployment import installations
 from kvmha.operations.vm.cdrom import on_node
 from kvmha.stack.handlers import waiting_vms
 from kvmha.stack.handlers.domain import Domain
@@ -57,7 +57,7 @@ def failures(monkeypatch):
 
         stand_ins = {"plan": lambda _: Plan.from_dict(plan(node, vm)), "apply": apply}
         with real_modules.shared_storage(node), patch.multiple(Domain, **stand_ins):
-            return system_installations.install(real_modules.context(node), vm, allow)
+            return installations.install(real_modules.context(node), vm, allow)
 
     def awaits(_spec, vm):
         read = waiting_vms.files.read

@@ -9,7 +9,7 @@ import pytest
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.observing.facts.aspects import Restarts
-from kvmha.operations.cluster.status import on_master
+from kvmha.operations.status import on_master
 from tests.simulated import simulated_world
 from tests.simulated.simulated_node import Node
 

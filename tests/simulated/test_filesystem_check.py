@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from kvmha.operations.cluster.filesystem_check.fsck import Outcome
+from kvmha.operations.storage.filesystem_check.fsck import Outcome
 from tests.simulated.simulated_world import Minion
 
 CHECK = "check_filesystem vmstore confirm=vmstore"

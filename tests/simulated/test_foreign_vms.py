@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from kvmha.operations.cluster.filesystem_removal import on_node
+from kvmha.operations.storage.filesystem_removal import on_node
 
 STATUS = """<domstatus><domain><devices><disk><source file="/data/old1.raw"/>
 <mirror><source file="/srv/vmstore/old1/vda.qcow2"/></mirror>

@@ -7,7 +7,7 @@ from salt.exceptions import CommandExecutionError
 
 from kvmha.core.plan import Change, Plan
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.operations.cluster.status.page import report_cluster
+from kvmha.operations.status.page import report_cluster
 from kvmha.stack.notifications import notifications
 from tests.simulated.real_modules import salt_module
 

@@ -12,7 +12,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import MinionState, Storage
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.views.explain import Explanation, Placement
-from kvmha.operations.cluster.status import on_node
+from kvmha.operations.status import on_node
 from kvmha.stack import node_calls
 from tests.simulated import simulated_world
 from tests.simulated.simulated_world import Killed, Minion

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from kvmha.core import fingerprint
 from kvmha.core.serialize import to_dict
-from kvmha.operations.deployment.stages import steps
-from kvmha.operations.deployment.survey import answer_of
+from kvmha.operations.plans.survey import answer_of
+from kvmha.operations.steps.stages import steps
 
 
 class PlanningNodes:

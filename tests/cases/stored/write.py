@@ -21,14 +21,14 @@ from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.fencing_history import NodeFencing
+from kvmha.operations.acceptance import record as acceptance
 from kvmha.operations.cli.completion import Names
-from kvmha.operations.cluster.acceptance import record as acceptance
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
-from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
-from kvmha.operations.cluster.status import drift
-from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.config_backup.store import Store
+from kvmha.operations.drills import store as drills_store
 from kvmha.operations.drills.faults import dead_man
+from kvmha.operations.status import drift
 from kvmha.operations.vm.adoption import transfer
 from kvmha.operations.vm.clone import on_node as clones
 from kvmha.operations.vm.importing import on_node as importing
@@ -125,7 +125,7 @@ def of_the_master(samples):
     store.add({"corosync.conf/ha-host1": "totem {\n}\n"}, "before a deployment", None)
     fenced = NodeFencing("ha-host2", ("sbd",), TIME, "reboot", "ha-host1", proven={"sbd": TIME})
     fencing_ledger.write(samples.scratch / "ledger.json", {"ha-host2": fenced})
-    drill_records.write(Path("drills"), interrupted())
+    drills_store.write(Path("drills"), interrupted())
 
 
 def of_a_host(samples):

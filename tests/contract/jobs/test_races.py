@@ -11,7 +11,7 @@ from lxml.builder import E
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused, StalePlan
-from kvmha.operations.cluster.config_backup import reading, restore
+from kvmha.operations.config_backup import reading, restore
 from kvmha.operations.vm.restart import on_node as vm_restart
 from kvmha.stack import vm_power
 from kvmha.stack.resources import standby

@@ -21,7 +21,7 @@ def packages(tmp_path_factory):
     folder = tmp_path_factory.mktemp("rpm")
     following = copy_source(folder / "source")
     (following / "_modules/o2cb.py").unlink()
-    shutil.rmtree(following / "_utils/kvmha/operations/cluster/watch")
+    shutil.rmtree(following / "_utils/kvmha/operations/watch")
     library = following / "_utils/kvmha/__init__.py"
     library.write_text(library.read_text().replace(kvmha.__version__, "99.0"))
     return build_rpm(ROOT, folder), build_rpm(following, folder)
@@ -55,7 +55,7 @@ def files(server):
 
 def run_modules(server):
     """Leave what Python leaves when the master has loaded the modules."""
-    for folder in ("_modules", "_utils/kvmha/operations/cluster/watch"):
+    for folder in ("_modules", "_utils/kvmha/operations/watch"):
         (server / CODE / folder / "__pycache__").mkdir(exist_ok=True)
         (server / CODE / folder / "__pycache__/x.pyc").write_text("")
 
@@ -83,7 +83,7 @@ def test_installed_updated_and_removed(packages, server):
     run_modules(server)
     rpm(server, "-U", packages[1])
     assert not (server / CODE / "_modules/o2cb.py").exists()
-    assert not (server / CODE / "_utils/kvmha/operations/cluster/watch").exists()
+    assert not (server / CODE / "_utils/kvmha/operations/watch").exists()
     (server / CODE / "_modules/__pycache__").mkdir()
     rpm(server, "-e", "kvmha-formula")
     assert files(server) == before

@@ -10,7 +10,7 @@ from kvmha.core import printable
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.operations.deployment import report
+from kvmha.operations.plans import report
 from kvmha.stack.pillar import load
 from tests.fleet.minions import finished_job
 from tests.support.check_all import check_all

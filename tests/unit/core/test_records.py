@@ -32,17 +32,17 @@ from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.operations.acceptance import record as acceptance
 from kvmha.operations.cli.completion import Names
-from kvmha.operations.cluster.acceptance import record as acceptance
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
-from kvmha.operations.cluster.config_backup.store import Store
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
-from kvmha.operations.cluster.status import drift
-from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.config_backup.store import Store
+from kvmha.operations.drills import store
 from kvmha.operations.drills.faults import faults
 from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
 from kvmha.operations.drills.faults.healing import Piece
 from kvmha.operations.host.removal.on_master import retired_ids
+from kvmha.operations.status import drift
 from kvmha.operations.vm.adoption.transfer import Transfer
 from kvmha.operations.vm.clone import on_node as clones
 from kvmha.operations.vm.deletion import on_master as deletion
@@ -146,7 +146,7 @@ FORMATS = {
         "ledger/CLUSTER.json", "alpha.json", lambda s: fencing_ledger.read(s.root / "alpha.json")
     ),
     "drill.json": Format(
-        "drills/ID.json", "drills/one.json", lambda s: drill_records.read(s.root / "drills")
+        "drills/ID.json", "drills/one.json", lambda s: store.read(s.root / "drills")
     ),
     "monitoring.json": Format(
         "/etc/kvmha/monitoring.json",
@@ -402,9 +402,9 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
         "core/records.py",
         "_pillar/kvmha_pillar.py",  # runs without the library
         *(
-            "operations/cluster/config_backup/objects.py",
+            "operations/config_backup/objects.py",
             "jobs/seal.py",
-            "operations/cluster/status/deleted.py",
+            "operations/status/deleted.py",
         ),
         *(
             "stack/disks/blockdev.py",

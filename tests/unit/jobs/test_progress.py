@@ -7,7 +7,7 @@ import re
 import sys
 
 from kvmha.jobs import progress
-from tests.unit.operations.cluster.watch.test_watch_terminal import behind
+from tests.unit.operations.watch.test_watch_terminal import behind
 
 SAID = [("preflight: are these the hosts?", 0.0), ("  waiting for web1", 56.64)]
 LINES = "[   0.0 s] preflight: are these the hosts?\n[  56.6 s]   waiting for web1\n"

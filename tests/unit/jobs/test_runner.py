@@ -15,16 +15,16 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs import lock
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.world import SaltWorld
-from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.shutdown import on_master as shutdown
-from kvmha.operations.deployment import system_survey
-from kvmha.operations.deployment.stages import steps
-from kvmha.operations.deployment.survey import answer_of
-from kvmha.operations.deployment.system_states import run_states
+from kvmha.operations.config_backup import on_master as backups
 from kvmha.operations.host.maintenance import on_master as maintenance
 from kvmha.operations.host.patch import on_master as patch
 from kvmha.operations.host.removal import on_master as removal
-from kvmha.operations.host.removal.on_node import Departure
+from kvmha.operations.plans.survey import answer_of
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.former_nodes import Departure
+from kvmha.operations.steps.stages import steps
+from kvmha.operations.steps.state_runs import run_states
 from kvmha.operations.vm.deletion import on_master as deletion
 from kvmha.operations.vm.restart import on_master as vm_restart
 from kvmha.stack.pacemaker.cib.marks import REASONS
@@ -278,7 +278,7 @@ def test_a_stopped_cluster_starts_without_delay(master, nodes):
 
 def observe(master, **more):
     pillar, cluster = master.cluster(None)
-    return system_survey.observe(master, cluster, pillar, **more).answers
+    return surveying.observe(master, cluster, pillar, **more).answers
 
 
 @pytest.mark.parametrize("was_node", [False, True])

@@ -25,11 +25,11 @@ from kvmha.model.drills import ABORT_MIGRATION, ARRAY_HANG, Drill
 from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.readers.on_node import observe
-from kvmha.operations.drills import actions, on_node, preflight, scenarios, system_records
+from kvmha.operations.drills import actions, on_node, preflight, scenarios, store
 from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Setting
 from kvmha.operations.drills.record import Record
-from kvmha.operations.drills.system_salt import OverSalt, for_all
+from kvmha.operations.drills.salt_backend import OverSalt, for_all
 from kvmha.operations.vm.migration.moves import NO_LABEL, restarting_vms
 from kvmha.stack.migration.offers import Question
 from kvmha.stack.migration.on_node import offer
@@ -119,7 +119,7 @@ def run(
     for line in plan:
         master.progress(line)
     record = _run(nodes, setting)
-    path = str(system_records.folder_of(master.opts["cachedir"]) / f"{record.id}.json")
+    path = str(store.folder_of(master.opts["cachedir"]) / f"{record.id}.json")
     return {
         "plan": plan,
         "problems": list(record.problems),
@@ -131,7 +131,7 @@ def run(
 def _run(nodes: Nodes, setting: Setting) -> Record:
     master = nodes.master
     record = _begun(master, setting.spec, setting.drill)
-    folder = system_records.folder_of(master.opts["cachedir"])
+    folder = store.folder_of(master.opts["cachedir"])
     # In a poll, silence is expected, and a longer wait would blur the measured times.
     prompt = replace(nodes, patience=nodes.deadline)
     effects = OverSalt(
@@ -143,7 +143,7 @@ def _run(nodes: Nodes, setting: Setting) -> Record:
         clock=master.world.clock,
         pause=master.world.pause,
         say=master.progress,
-        keep=functools.partial(system_records.write, folder),
+        keep=functools.partial(store.write, folder),
     )
     with signals.once(effects.say):
         return Run(setting, effects, record).run()

@@ -1,4 +1,4 @@
-"""The steps of each SLS of the nodes; ``kvmha.operations.deployment.stages`` puts them in order.
+"""The steps of each SLS of the nodes; ``kvmha.operations.steps.stages`` puts them in order.
 
 Each lambda makes the step's handler, and imports its file only then.
 """

@@ -14,7 +14,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.status import combined
 from kvmha.observing.readers import basic
-from kvmha.operations.cluster.status.on_node import explained
+from kvmha.operations.status.on_node import explained
 from kvmha.operations.vm.restart import on_node as restart
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load, load_part

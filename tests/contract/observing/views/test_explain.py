@@ -8,7 +8,7 @@ from lxml import etree
 from kvmha.core.errors import CommandFailed, KvmhaError
 from kvmha.core.runner import Result, Runner
 from kvmha.observing.views import explain_text
-from kvmha.operations.cluster.status import on_node as status
+from kvmha.operations.status import on_node as status
 from kvmha.stack.pacemaker import pacemaker
 from tests.conftest import ROOT
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from kvmha.core.wait import eventually
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.drills import system_orders as drill_orders
+from kvmha.operations.drills import orders as drill_orders
 from kvmha.stack.node_calls import Minion
 from kvmha.stack.pacemaker import format_crm_mon as crm_mon
 from kvmha.stack.pacemaker import pacemaker

@@ -24,7 +24,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.model.cib.resources import Resource
-from kvmha.operations.deployment import system_copies
+from kvmha.operations.deployment import copies
 from kvmha.operations.vm.relocation import plan as relocation_plan
 from kvmha.stack.host import homes, host
 from kvmha.stack.node_calls import NodeContext
@@ -156,7 +156,7 @@ class Site:
     def deploy(self, allow: dict[str, str] | None = None) -> Plan:
         """Take the steps of a deployment that are about disks."""
         running_disks.apply(self.runner, self.blocks, self.here.cluster, str, copies=False)
-        return self.plan() and system_copies.copy(self.here, "web1", allow or {})
+        return self.plan() and copies.copy(self.here, "web1", allow or {})
 
     def deploy_until(self, is_last: Callable[[str], bool], allow: dict[str, str]) -> str:
         """Kill ``deploy`` after the step that ``is_last``, and return it; nothing if none is."""
@@ -186,7 +186,7 @@ class Site:
             )
             running_disks.apply(self.runner, self.blocks, self.here.cluster, str, copies=False)
             if self.qemu() or relocation_plan.is_due(self.here.cluster, self.here.vm("web1")):
-                system_copies.copy(self.here, "web1", allow)
+                copies.copy(self.here, "web1", allow)
         except BaseException:
             traceback.print_exc()
             os._exit(1)

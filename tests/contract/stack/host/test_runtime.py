@@ -18,7 +18,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
 from kvmha.model.notifications import Notifications
 from kvmha.observing.readers.services import failed_units
-from kvmha.operations.host.removal.on_node import remove_own_services
+from kvmha.operations.steps.former_nodes import remove_own_services
 from kvmha.stack.host import desired_runtime, platforms, runtime
 from kvmha.stack.host.desired_runtime import LAUNCHER, LIBRARY
 from kvmha.stack.monitoring import desired, metrics_timer

@@ -8,8 +8,8 @@ from lxml.builder import E
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused, StalePlan, TimedOut
 from kvmha.core.wait import eventually
-from kvmha.operations.cluster.config_backup import restore
-from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.config_backup import restore
+from kvmha.operations.config_backup.reading import NodeConfig
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import parse
 from kvmha.stack.pillar import load, load_part

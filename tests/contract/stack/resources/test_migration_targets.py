@@ -9,8 +9,8 @@ import pytest
 from kvmha.core import xml_text
 from kvmha.core.errors import CommandFailed, Refused
 from kvmha.core.plan import Plan
-from kvmha.operations.cluster.config_backup import restore
-from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.config_backup import restore
+from kvmha.operations.config_backup.reading import NodeConfig
 from kvmha.operations.vm.move import on_node as move
 from kvmha.stack.handlers import restart
 from kvmha.stack.node_calls import NodeContext

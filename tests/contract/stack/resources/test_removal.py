@@ -8,8 +8,8 @@ from kvmha.core.allowance import Allowance
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
-from kvmha.operations.deployment import cluster_plan, preview
-from kvmha.operations.deployment.cluster_plan import CLUSTER, Part
+from kvmha.operations.plans import cluster_plan, preview
+from kvmha.operations.plans.cluster_plan import CLUSTER, Part
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import apply as resources

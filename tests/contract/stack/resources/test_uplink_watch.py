@@ -8,8 +8,8 @@ from lxml.builder import E
 from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.xml_text import text_of
-from kvmha.operations.deployment import outline
-from kvmha.operations.deployment.cluster_plan import CLUSTER, Line
+from kvmha.operations.plans import outline
+from kvmha.operations.plans.cluster_plan import CLUSTER, Line
 from kvmha.stack.pacemaker import format_crm_simulate
 from kvmha.stack.pacemaker.cib import document, merge
 from kvmha.stack.pillar import load

@@ -14,9 +14,10 @@ from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Host
 from kvmha.operations.cluster.key import on_master as key
-from kvmha.operations.deployment import system_plan, system_survey
-from kvmha.operations.deployment.stages import steps
-from kvmha.operations.deployment.survey import StepPlan
+from kvmha.operations.deployment import planner
+from kvmha.operations.plans.survey import StepPlan
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.stages import steps
 from kvmha.stack.corosync import authkey as corosync_authkey
 from kvmha.stack.pillar import load, load_own
 from kvmha.stack.resources import desired
@@ -68,7 +69,7 @@ def deploy(nodes, make_master, monkeypatch):
     def run(document):
         master = make_master(nodes, {"kvmha": document})
         digest, cluster = master.cluster(None)
-        system_survey.observe(master, cluster, digest)
+        surveying.observe(master, cluster, digest)
         key.apply(master)
         external.__opts__ = master.opts
         pillar = {"kvmha": document} | external.ext_pillar("ha-host3", {"kvmha": document})
@@ -94,7 +95,7 @@ def plan(nodes, make_master, monkeypatch):
         nodes.steps = steps(load(document))
         for facts in nodes.facts.values():
             facts["devices"]["/dev/disk/by-id/scsi-web1"] = {"kind": "block", "size": 1 << 30}
-        return system_plan.plan(make_master(nodes, {"kvmha": document}))
+        return planner.plan(make_master(nodes, {"kvmha": document}))
 
     return run
 

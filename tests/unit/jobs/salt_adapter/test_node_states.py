@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.jobs.salt_adapter.node_states import joined
-from kvmha.operations.deployment import report
+from kvmha.operations.plans import report
 
 KEPT = {"a": {"result": True, "changes": {}, "comment": "", "__id__": "a"}}
 CHANGED = {"a": KEPT["a"] | {"changes": {"x": "y"}}}

@@ -6,7 +6,7 @@ import pytest
 
 from kvmha.core.errors import texts
 from kvmha.observing.problems.checks import status
-from kvmha.operations.deployment import preflight
+from kvmha.operations.steps import preflight
 from kvmha.stack.pillar import load
 from tests.support.observed import snapshot_from
 from tests.support.seen import NAMES, STORE, hosts, lines

@@ -10,8 +10,8 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from kvmha.jobs.seal import Keys
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import status
-from kvmha.operations.cluster.config_backup.store import Store
-from kvmha.operations.cluster.status import deleted
+from kvmha.operations.config_backup.store import Store
+from kvmha.operations.status import deleted
 from tests.support.observed import snapshot_from
 from tests.unit.observing.problems.test_status import SPEC, read
 

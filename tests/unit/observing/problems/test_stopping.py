@@ -6,7 +6,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.host.removal import on_node as removal
+from kvmha.operations.steps import former_nodes
 from kvmha.stack.fencing.desired_watchdog import reset
 from kvmha.stack.handlers import restart
 from kvmha.stack.services import cluster_services
@@ -25,7 +25,7 @@ def test_a_watchdog_that_could_not_be_read_is_an_obstacle_but_a_dead_host_is_non
     [
         lambda runner: cluster_services.hold(runner, "ha-host1"),
         lambda runner: restart.apply(runner, None, Plan(base="ha-host1"), None),
-        lambda runner: removal.leave(runner, "ha-host1"),
+        lambda runner: former_nodes.leave(runner, "ha-host1"),
     ],
     ids=["hold", "rolling restart", "removal"],
 )

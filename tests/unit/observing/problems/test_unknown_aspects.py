@@ -15,9 +15,9 @@ from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.problems import gates, guests
 from kvmha.observing.problems.checks import status
 from kvmha.observing.views.text import text
-from kvmha.operations.cluster.watch import changes
-from kvmha.operations.cluster.watch.frame import Frame
-from kvmha.operations.cluster.watch.watch import Watch
+from kvmha.operations.watch import changes
+from kvmha.operations.watch.frame import Frame
+from kvmha.operations.watch.watch import Watch
 from tests.support.seen import NAMES
 from tests.unit.observing.problems.test_status import SPEC, found_in
 

@@ -13,7 +13,7 @@ from kvmha.core.errors import CommandFailed, TimedOut
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.operations.deployment.failover import measure
-from kvmha.operations.deployment.report import of_run, text
+from kvmha.operations.plans.report import of_run, text
 from kvmha.stack.history.failover_result import (
     FailoverResult,
     doubts,

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from kvmha.operations.deployment import kept, report
+from kvmha.operations.deployment import kept
+from kvmha.operations.plans import report
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import merge as cib_merge
 from kvmha.stack.pillar import load

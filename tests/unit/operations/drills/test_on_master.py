@@ -14,8 +14,7 @@ from kvmha.core.serialize import from_dict
 from kvmha.jobs.salt_adapter.waiting import WORKING
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.drills import on_master as drills
-from kvmha.operations.drills import preflight
-from kvmha.operations.drills import system_orders as orders
+from kvmha.operations.drills import orders, preflight
 from kvmha.operations.drills.record import Record
 from tests.unit.operations.drills.simulation import Cluster
 

@@ -15,7 +15,7 @@ import yaml
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.model.devices import devices
 from kvmha.observing.problems import disks
-from kvmha.operations.deployment import preflight
+from kvmha.operations.steps import preflight
 from kvmha.stack.host import platforms
 from kvmha.stack.host.desired_packages import packages_for
 from kvmha.stack.pillar import load

@@ -20,7 +20,7 @@ from kvmha.observing.problems.grouping import grouped
 from kvmha.operations.cluster.adoption import desired
 from kvmha.operations.cluster.adoption.differences import differences
 from kvmha.operations.cluster.adoption.on_node import read
-from kvmha.operations.cluster.config_backup.on_master import fetch_key
+from kvmha.operations.config_backup.on_master import fetch_key
 from kvmha.stack.corosync import authkey
 from kvmha.stack.pillar import load
 from kvmha.stack.pillar.warnings import warnings

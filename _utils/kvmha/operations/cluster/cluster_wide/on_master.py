@@ -19,14 +19,14 @@ from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, Membership, SbdDis
 from kvmha.observing.problems import sickness
 from kvmha.observing.problems.sickness import blocking_tasks
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.cluster.cluster_wide import on_node
 from kvmha.operations.cluster.fencing_change import on_master as fencing_change
 from kvmha.operations.cluster.shutdown import on_master as shutdown
 from kvmha.operations.cluster.shutdown.on_node import plan_stop_all
-from kvmha.operations.deployment import cluster_wide
-from kvmha.operations.deployment.decisions import decisions
-from kvmha.operations.deployment.system_states import require_states
 from kvmha.operations.host.removal import on_master as removal
+from kvmha.operations.plans import cluster_wide
+from kvmha.operations.plans.decisions import decisions
+from kvmha.operations.steps import cluster_wide_changes
+from kvmha.operations.steps.state_runs import require_states
 from kvmha.stack.services.desired_restarts import COMMAND, STOP
 
 _TIMES = "outages.json"
@@ -188,7 +188,9 @@ def _add_journals(job: Job, todo: Plan) -> None:
     for item in job.cluster.storage.filesystems:
         if f"gfs2:{item.device}{cluster_wide.JOURNALS}" in addresses:
             hosts = [node.name for node in job.snapshot.nodes if node.has_mounted(item.mount)]
-            job.ask(hosts[0] if hosts else job.leader(), on_node.add_journals, item.name)
+            job.ask(
+                hosts[0] if hosts else job.leader(), cluster_wide_changes.add_journals, item.name
+            )
 
 
 def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
@@ -233,7 +235,7 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     names, addresses = [node.name for node in job.cluster.nodes], list(stop.addresses)
     if any(node.runs_pacemaker and node.is_quorate for node in job.snapshot.nodes):
         perform(job, [shutdown.stop_resources(job)])
-        job.ask(job.leader(), on_node.write_storage, addresses)
+        job.ask(job.leader(), cluster_wide_changes.write_storage, addresses)
     else:  # the step may be skipped only in a cluster that is known to be stopped
         for node in job.snapshot.nodes:
             node.require(Membership)
@@ -241,7 +243,7 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
     if stop.kind == "services":
         perform(job, [shutdown.stop_services(job, names)])
         job.master.progress("writing the new settings")
-        job.ask(names[0], on_node.write_disks, addresses)
+        job.ask(names[0], cluster_wide_changes.write_disks, addresses)
         minions = [node.minion_id for node in job.cluster.nodes]
         is_unknown = not addresses and {"sbd", "fencing"}.isdisjoint(job.cluster.as_found)
         has_new_disks = cluster_wide.SBD_DISKS in addresses or is_unknown

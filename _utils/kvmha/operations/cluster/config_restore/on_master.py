@@ -13,10 +13,10 @@ from kvmha.jobs.runner import Step, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.aspects import BASIC, Aspect
-from kvmha.operations.cluster.config_backup import objects as backup
-from kvmha.operations.cluster.config_backup import on_master as backups
-from kvmha.operations.cluster.config_backup import on_node
 from kvmha.operations.cluster.key import on_master as cluster_key
+from kvmha.operations.config_backup import objects as backup
+from kvmha.operations.config_backup import on_master as backups
+from kvmha.operations.config_backup import on_node
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.stack.corosync import node_key
 

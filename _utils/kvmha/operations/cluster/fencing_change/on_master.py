@@ -14,10 +14,10 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.cluster.fencing_change import on_node
 from kvmha.operations.cluster.shutdown.on_master import CHANGING
-from kvmha.operations.deployment import cluster_wide
-from kvmha.operations.deployment.decisions import decisions
-from kvmha.operations.deployment.survey import Answers
 from kvmha.operations.host.maintenance import on_node as maintenance_node
+from kvmha.operations.plans import cluster_wide
+from kvmha.operations.plans.decisions import decisions
+from kvmha.operations.plans.survey import Answers
 from kvmha.stack.fencing import desired_disk_change
 from kvmha.stack.fencing.desired_disk_change import Disks, Method, Setups, Way
 from kvmha.stack.fencing.device_test import HINT

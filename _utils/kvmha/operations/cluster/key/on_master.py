@@ -14,8 +14,8 @@ from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.cluster.key.on_node import prove_key
-from kvmha.operations.deployment.cluster_plan import KEY
-from kvmha.operations.deployment.survey import Answers
+from kvmha.operations.plans.cluster_plan import KEY
+from kvmha.operations.plans.survey import Answers
 from kvmha.stack.corosync import authkey, node_key
 
 _REPLACED = "authkey.replaced"  # the fingerprint of the key before the last rotation

@@ -14,13 +14,13 @@ from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import Step, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect
-from kvmha.operations.cluster.cluster_wide.on_node import plan_changes
-from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.key import on_master as master_key
 from kvmha.operations.cluster.key_rotation import on_node
-from kvmha.operations.deployment import system_survey
-from kvmha.operations.deployment.cluster_wide import SWITCH
+from kvmha.operations.config_backup import on_master as backups
 from kvmha.operations.host.patch.on_node import boot_id
+from kvmha.operations.plans.cluster_wide import SWITCH
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.cluster_wide_changes import plan_changes
 from kvmha.stack.corosync import node_key
 from kvmha.stack.services import desired_restarts
 
@@ -54,7 +54,7 @@ def apply(
 def _work(job: Job, *, live: bool) -> Work:
     begun = _outstanding(job)
     if begun or not master_key.current(job.master, job.cluster):
-        seen = system_survey.observe(job.master, job.cluster, job.pillar)
+        seen = surveying.observe(job.master, job.cluster, job.pillar)
         master_key.refuse_other_key(job.master, job.cluster, seen.answers)
     refuse(list(_objections(job, begun, live=live)))
 

@@ -17,7 +17,7 @@ from kvmha.model.fencing import LOST, SBD
 from kvmha.model.servers import HOST
 from kvmha.model.vms import Vm
 from kvmha.operations.cluster.pillar_check import dependencies, host_loss
-from kvmha.operations.deployment import failover_time
+from kvmha.operations.plans import failover_time
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.pillar.validate_backups import filesystem_with_backups

@@ -9,7 +9,7 @@ from kvmha.model.servers import HOST, Member, member_at
 from kvmha.model.storage.iscsi import portal
 from kvmha.model.vms import Vm
 from kvmha.operations.cluster.pillar_check import host_loss
-from kvmha.operations.deployment.failover_time import boards
+from kvmha.operations.plans.failover_time import boards
 from kvmha.stack.disks.disk_sources import sources
 from kvmha.stack.fencing.targets import address_in
 from kvmha.stack.resources.overlay import flatten

@@ -9,7 +9,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD
 from kvmha.model.vms import Vm
 from kvmha.observing.problems.capacity import unplaced
-from kvmha.operations.deployment.failover_time import levels_of
+from kvmha.operations.plans.failover_time import levels_of
 from kvmha.stack.corosync import quorum
 
 

@@ -27,8 +27,8 @@ from kvmha.observing.problems import guests, sickness
 from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.observing.problems.stopping import resets
 from kvmha.observing.problems.waiting import waits_for_all
-from kvmha.operations.cluster.config_backup.on_master import around_change
 from kvmha.operations.cluster.shutdown.on_node import plan_stop_all, stop_all, stop_waiting
+from kvmha.operations.config_backup.on_master import around_change
 from kvmha.operations.host.maintenance import on_node as maintenance_node
 from kvmha.operations.host.maintenance.on_master import busy_vms, is_held
 from kvmha.operations.vm.tasks.on_node import vacate

@@ -13,11 +13,11 @@ from kvmha.jobs.runner import Step, Work, run
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
-from kvmha.operations.cluster.config_backup import on_master as backups
 from kvmha.operations.cluster.key import on_master as cluster_key
-from kvmha.operations.deployment import system_survey
-from kvmha.operations.deployment.stages import migrates_over_ssh
-from kvmha.operations.deployment.survey import Answers
+from kvmha.operations.config_backup import on_master as backups
+from kvmha.operations.plans.survey import Answers
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.stages import migrates_over_ssh
 from kvmha.operations.vm.migration import on_master as migration
 from kvmha.stack.corosync import authkey, node_key
 from kvmha.stack.corosync.corosync import AUTHKEY
@@ -31,7 +31,7 @@ def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str,
 def _work(job: Job) -> Work:
     name, seen = (
         job.cluster.cluster.name,
-        system_survey.observe(job.master, job.cluster, job.pillar),
+        surveying.observe(job.master, job.cluster, job.pillar),
     )
     nodes = {node: host for node, host in seen.answers.items() if host.was_node or host.key}
     if not nodes:

@@ -8,7 +8,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.operations.drills.faults import processes
 from kvmha.operations.drills.faults.fault import Facts, Here, Prepared
 from kvmha.operations.drills.faults.healing import Piece
-from kvmha.operations.drills.system_orders import move_command
+from kvmha.operations.drills.orders import move_command
 
 _VIRSH = "virsh --quiet --connect qemu:///system"  # for the shell scripts
 _BEGINS_WITHIN = 120  # seconds

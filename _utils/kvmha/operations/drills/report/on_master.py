@@ -7,7 +7,7 @@ from typing import Any
 
 from kvmha.core import files
 from kvmha.operations.drills import report as drill_report
-from kvmha.operations.drills import system_records as drill_records
+from kvmha.operations.drills import store
 from kvmha.operations.drills.report import junit as drill_junit
 from kvmha.operations.drills.report import text
 
@@ -17,7 +17,7 @@ def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str
 
     ``folder`` has the records; without ``drill`` it is the newest. Returns ``text`` and its gist.
     """
-    record = drill_records.read(folder, drill)
+    record = store.read(folder, drill)
     makers = {path: drill_report.html, junit: drill_junit.of_record}
     targets = {target: make for target, make in makers.items() if target}
     for target, make in targets.items():

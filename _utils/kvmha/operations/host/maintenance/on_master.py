@@ -27,12 +27,13 @@ from kvmha.observing.problems.checks import problems as problems_of
 from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.cluster.config_backup.on_master import around_change
-from kvmha.operations.cluster.filesystem_removal.on_node import on_cluster_mounts
-from kvmha.operations.deployment import cluster_plan, system_survey
-from kvmha.operations.deployment.stages import steps
-from kvmha.operations.deployment.system_states import require_states
+from kvmha.operations.config_backup.on_master import around_change
 from kvmha.operations.host.maintenance import on_node
+from kvmha.operations.plans import cluster_plan
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.stages import steps
+from kvmha.operations.steps.state_runs import require_states
+from kvmha.operations.storage.filesystem_removal.on_node import on_cluster_mounts
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.tasks.on_node import make_way, vacate
 from kvmha.stack.host.desired_runtime import UPKEEP
@@ -309,7 +310,7 @@ def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
 
     Raises Refused where the others lack them, too: the node would join with other settings.
     """
-    seen = system_survey.observe(job.master, job.cluster, job.pillar, needed=node)
+    seen = surveying.observe(job.master, job.cluster, job.pillar, needed=node)
     if problems := texts(problem for problem in seen.failures if problem.place == node):
         raise Refused("\n".join(problems))
     parts = cluster_plan.parts(before_start(steps(job.cluster)), seen.answers)

@@ -19,7 +19,7 @@ from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
 from kvmha.observing.problems import sickness
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.config_backup.on_master import around_change
 from kvmha.operations.host.maintenance import on_master as maintenance
 from kvmha.operations.host.maintenance.on_node import plan_turns
 from kvmha.operations.host.patch.on_node import REBOOT, boot_id, plan_updates, reboot, update

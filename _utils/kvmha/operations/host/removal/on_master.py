@@ -28,7 +28,7 @@ from kvmha.observing.facts.aspects import BASIC, Aspect, Membership
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.host.maintenance.on_master import NEEDS, obstacles
 from kvmha.operations.host.maintenance.on_node import plan_standby, set_standby
-from kvmha.operations.host.removal.on_node import Departure, depart, former_ids, plan_departure
+from kvmha.operations.steps.former_nodes import Departure, depart, former_ids, plan_departure
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.tasks.on_node import listed
 from kvmha.stack.fencing.desired_watchdog import reset

@@ -19,10 +19,10 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.problems import gates, sickness
 from kvmha.observing.problems.stopping import resets
-from kvmha.operations.deployment.decisions import Move
-from kvmha.operations.deployment.system_states import leader_of_run
 from kvmha.operations.host.maintenance.on_node import plan_standby
 from kvmha.operations.host.rolling_restart import on_node
+from kvmha.operations.plans.decisions import Move
+from kvmha.operations.steps.state_runs import leader_of_run
 from kvmha.operations.vm.migration.moves import moves
 from kvmha.operations.vm.migration.on_master import check_moves
 from kvmha.operations.vm.migration.starts import failing_returns

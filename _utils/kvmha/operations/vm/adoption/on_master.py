@@ -15,7 +15,7 @@ from kvmha.jobs.runner import Step, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems.cluster import end_maintenance_command
-from kvmha.operations.cluster.config_backup.on_master import around_change
+from kvmha.operations.config_backup.on_master import around_change
 from kvmha.operations.vm.adoption import desired, on_node
 from kvmha.operations.vm.adoption.steps import rehearse, take
 from kvmha.operations.vm.adoption.survey import examined, require_filesystem

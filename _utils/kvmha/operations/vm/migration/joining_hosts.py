@@ -9,7 +9,7 @@ from kvmha.core.errors import Problem, texts
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.deployment.decisions import decisions
+from kvmha.operations.plans.decisions import decisions
 from kvmha.operations.vm.migration import joining
 from kvmha.operations.vm.migration.on_master import ask
 from kvmha.stack.migration import on_node, shortages

@@ -17,7 +17,7 @@ from kvmha.core.values import canonical
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.deployment.decisions import Move
+from kvmha.operations.plans.decisions import Move
 from kvmha.stack.migration import shortages
 from kvmha.stack.migration.offers import ABSENT, Fit, Offer, Offers, Running, known
 from kvmha.stack.resources.rules.objects import Objects

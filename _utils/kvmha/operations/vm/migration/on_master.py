@@ -18,8 +18,8 @@ from kvmha.jobs.nodes import Nodes, required
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
-from kvmha.operations.deployment import survey
-from kvmha.operations.deployment.decisions import Move, decisions
+from kvmha.operations.plans import survey
+from kvmha.operations.plans.decisions import Move, decisions
 from kvmha.operations.vm.migration import moves as migration
 from kvmha.stack.corosync import authkey
 from kvmha.stack.migration import on_node

@@ -13,9 +13,9 @@ from kvmha.core.runner import Runner
 from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.problems import settings
 from kvmha.observing.readers import disks as readers_disks
-from kvmha.operations.cluster.config_backup import restore
-from kvmha.operations.cluster.config_backup.reading import NodeConfig
 from kvmha.operations.cluster.fencing_change import on_node
+from kvmha.operations.config_backup import restore
+from kvmha.operations.config_backup.reading import NodeConfig
 from kvmha.stack.disks.format_sbd import Timeouts
 from kvmha.stack.fencing import device_test, fencer, guard, sbd, setup
 from kvmha.stack.host import host

@@ -20,7 +20,7 @@ from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.run_record import Run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.deployment.decisions import Deployment, Move, decisions
+from kvmha.operations.plans.decisions import Deployment, Move, decisions
 from kvmha.operations.vm.migration import on_master as master_migration
 from kvmha.stack.migration import host as migration_host
 from kvmha.stack.migration import on_node

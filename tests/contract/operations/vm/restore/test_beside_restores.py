@@ -17,8 +17,8 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
-from kvmha.operations.cluster.config_backup import restore as config_restore
-from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.config_backup import restore as config_restore
+from kvmha.operations.config_backup.reading import NodeConfig
 from kvmha.operations.vm.restore import on_node, stop, volumes
 from kvmha.stack.handlers import waiting_vms
 from kvmha.stack.host.processes import handles, link, processes

@@ -9,7 +9,7 @@ import pytest
 
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Disruption
-from kvmha.operations.deployment.stages import steps
+from kvmha.operations.steps.stages import steps
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
 from kvmha.stack.storage.lvm import format_filter as lvm_filter

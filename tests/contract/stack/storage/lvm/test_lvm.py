@@ -17,8 +17,8 @@ from kvmha.core.plan import Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.model import volumes
 from kvmha.observing.readers import host
-from kvmha.operations.cluster.config_backup import lvm as lvm_backup
-from kvmha.operations.deployment import preflight
+from kvmha.operations.config_backup import lvm as lvm_backup
+from kvmha.operations.steps import preflight
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
 from kvmha.stack.storage.lvm import conf, devices_file, lvm

@@ -16,7 +16,7 @@ from lxml import etree
 
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
-from kvmha.operations.deployment import report
+from kvmha.operations.plans import report
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers

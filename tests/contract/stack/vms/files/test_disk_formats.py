@@ -11,7 +11,7 @@ from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
-from kvmha.operations.deployment import system_copies
+from kvmha.operations.deployment import copies
 from kvmha.stack.host import host
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vms.actions import running_disks
@@ -189,7 +189,7 @@ def test_a_conversion_keeps_all_writes_despite_failed_polls(running):
     assert "disk0.raw is converted to qcow2" in plan.text()
     assert not running_disks.plan(running.blocks, spec, copies=False)
     here = NodeContext(Meanwhile(act), spec, "ha-host1", uri=running.uri)
-    assert system_copies.copy(here, "web1", {}).changes == plan.changes
+    assert copies.copy(here, "web1", {}).changes == plan.changes
     assert running.stored() == ("disk0.qcow2", "qcow2") and running.disks() == ["disk0.qcow2"]
     assert running.content() == expected and not running.blocks.is_paused("web1")
     assert running.old.with_suffix(".qcow2").stat().st_size < 5 * MIB
@@ -209,7 +209,7 @@ def test_a_converted_disk_gets_incremental_backups(monkeypatch):
         site.back_up()
         edited = replace(site.vm, disks=(replace(site.vm.disks[0], **QCOW2),))
         site.here = replace(site.here, cluster=replace(site.here.cluster, vms=(edited,)))
-        system_copies.copy(site.here, "saved", {})
+        copies.copy(site.here, "saved", {})
         saved = [site.back_up().disks[0] for _ in range(2)]
         assert [(it.format, it.is_incremental) for it in saved] == [
             ("qcow2", False),

@@ -19,8 +19,8 @@ from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
 from kvmha.model.cluster import xml_path
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.cluster.config_backup import restore as config_restore
-from kvmha.operations.cluster.config_backup.reading import NodeConfig
+from kvmha.operations.config_backup import restore as config_restore
+from kvmha.operations.config_backup.reading import NodeConfig
 from kvmha.operations.vm.migration.starts import failing_failovers
 from kvmha.operations.vm.restore import on_node as restore
 from kvmha.operations.vm.restore.survey import Request

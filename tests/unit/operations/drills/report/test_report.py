@@ -19,7 +19,7 @@ from kvmha.observing.facts.aspects import Network
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
-from kvmha.operations.drills import report, system_records
+from kvmha.operations.drills import report, store
 from kvmha.operations.drills.record import Breach, Record, StepRecord
 from kvmha.operations.drills.report import facts, junit, lanes, page
 from kvmha.operations.drills.report import text as report_text
@@ -48,8 +48,8 @@ def test_words_and_junit_of_case(name):
 @every
 def test_a_record_comes_back_from_its_file(name, tmp_path):
     record = RECORDS[name]()
-    system_records.write(tmp_path, record)
-    again = system_records.read(tmp_path)
+    store.write(tmp_path, record)
+    again = store.read(tmp_path)
     assert again == record and report.html(again) == report.html(record)
 
 

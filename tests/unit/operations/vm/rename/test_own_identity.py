@@ -12,7 +12,7 @@ from kvmha.core import files, xml_text
 from kvmha.core.errors import Refused
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import monitor_path, xml_path
-from kvmha.operations.cluster.config_backup import restore
+from kvmha.operations.config_backup import restore
 from kvmha.operations.vm.rename import files as renames
 from kvmha.operations.vm.rename.substitution import Substitution
 from kvmha.stack.host import host

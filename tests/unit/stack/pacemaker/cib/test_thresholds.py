@@ -6,8 +6,8 @@ import pytest
 from lxml.builder import E
 
 from kvmha.core.xml_text import text_of
-from kvmha.operations.deployment import outline
-from kvmha.operations.deployment.cluster_plan import CLUSTER, Line
+from kvmha.operations.plans import outline
+from kvmha.operations.plans.cluster_plan import CLUSTER, Line
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import merge, settings, versions
 from kvmha.stack.pacemaker.cib.read import Reading

@@ -1,0 +1,278 @@
+"""The checks of an acceptance test. Each calls jobs or a drill, and raises KvmhaError to fail."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from kvmha.core.errors import KvmhaError, Refused, TimedOut
+from kvmha.core.immutable import immutable
+from kvmha.core.plan import Plan
+from kvmha.core.unknown import Unknown
+from kvmha.jobs import lock
+from kvmha.jobs.health import check_gate, validate
+from kvmha.jobs.job import Job
+from kvmha.jobs.run_record import Run
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts.aspects import BASIC
+from kvmha.observing.problems.cluster import end_maintenance_command
+from kvmha.operations.acceptance import on_node
+from kvmha.operations.acceptance.record import FILE, Record
+from kvmha.operations.deployment import failover_test, planner
+from kvmha.operations.drills import on_master as drills
+from kvmha.operations.drills import scenarios
+from kvmha.operations.drills.record import WRONG
+from kvmha.operations.host.maintenance import on_master as maintenance
+from kvmha.operations.vm.backup import on_master as backups
+from kvmha.operations.vm.backup import proof
+from kvmha.operations.vm.move import on_master as move
+from kvmha.operations.vm.snapshot import on_master as snapshots
+from kvmha.stack.pillar.acceptance_vm import NAME, with_acceptance_vm
+
+TITLE = "an acceptance test"
+REASON = "acceptance"  # of its standby; an administrator's maintenance replaces it
+_SNAPSHOT = "acceptance"
+_SHOWN = 5  # lines of a plan
+
+
+class Interrupted(Exception):
+    """A drill has healed the cluster after a signal. That is no verdict."""
+
+
+@immutable
+class Found:
+    """What a check has measured. A drill that has an ``error`` still has ``downtimes``."""
+
+    detail: str = ""
+    downtimes: Mapping[str, float] = field(default_factory=dict)
+    error: str = ""
+
+
+@dataclass
+class Trial:
+    """One run on ``cluster``, as the user's pillar describes it."""
+
+    master: Master
+    cluster: ClusterSpec
+    record: Record
+
+    def note(self, **changes: Any) -> None:
+        """Change the record, also on the disk."""
+        self.record = replace(self.record, **changes)
+        self.master.keep(self.cluster, FILE, self.record)
+
+    def plain(self) -> Master:
+        """Return the master for one job, which knows nothing of the jobs before it."""
+        return replace(self.master, run=Run(began=self.master.run.began))
+
+    def with_vm(self) -> Master:
+        """Return the same, with the test's VM in its document."""
+        document = with_acceptance_vm(self.master.document(None), self.cluster)
+        return replace(self.plain(), pillar={**self.master.pillar, DOCUMENT: document})
+
+
+def plan_problems(master: Master) -> list[str]:
+    """Return why the cluster is not healthy and deployed as the pillar describes it."""
+    plan = planner.plan(master)
+    lines = [*plan["problems"], *plan["health"]]
+    lines += [
+        f"{node} is in maintenance (hint: {end_maintenance_command(node)})"
+        for node in master.run.out
+    ]
+    if plan["changes"]:
+        lines += plan["changed"][:_SHOWN]
+        if more := plan["changed"][_SHOWN:]:
+            lines.append(f"and {len(more)} more")
+        hint = "salt-run kvmha.plan, then salt-run kvmha.deploy"
+        lines.append(f"the plan is not empty, and the test deploys nothing (hint: {hint})")
+    return lines
+
+
+def empty_plan(trial: Trial) -> Found:
+    """Check that a deployment has nothing to do."""
+    return Found(error="\n".join(plan_problems(trial.plain())))
+
+
+def maintenance_plan(master: Master, node: str) -> Plan:
+    """Return the preview of the maintenance of ``node``."""
+    return Plan.from_dict(maintenance.apply(master, node, allow="resource_restart", test=True))
+
+
+def maintain(trial: Trial, node: str, restarts: Sequence[str]) -> Found:
+    """Take ``node`` out of service and back. Only the VMs in ``restarts`` may restart."""
+    if more := sorted({*maintenance_plan(trial.plain(), node).interrupted} - {*restarts}):
+        text = f"the maintenance of {node} would now also restart {', '.join(more)}"
+        raise Refused(text, hint="repeat the command")
+    trial.note(maintenance=node, restarts=tuple(restarts))
+    allow = {"resource_restart": list(restarts)}
+    maintenance.apply(trial.plain(), node, allow=allow, confirm=node, reason=REASON)
+    _end_maintenance(trial)
+    return Found(f"restarted {', '.join(restarts)}" if restarts else "no VM was interrupted")
+
+
+def _end_maintenance(trial: Trial) -> None:
+    node, allow = trial.record.maintenance, {"resource_restart": list(trial.record.restarts)}
+    if trial.cluster.node(node):
+        maintenance.apply(trial.plain(), node, end=True, allow=allow, confirm=node)
+    if node:
+        trial.note(maintenance="", restarts=())
+
+
+def traces(job: Job) -> dict[str, on_node.Traces]:
+    """Return what has the VM's name on the nodes that can tell; Refused if it is not the test's."""
+    answers = job.nodes.try_each(job.nodes.minions, on_node.traces)
+    seen = {node: it for node, it in answers.items() if not isinstance(it, Unknown)}
+    on_node.refuse_foreign(seen)
+    return seen
+
+
+def create_vm(trial: Trial) -> Found:
+    """Create the test's VM, and wait for its guest."""
+    job = Job.begin(trial.with_vm(), TITLE, test=False, needs=BASIC)
+    # All must answer: Pacemaker's agent would undefine a domain of that name on any of them.
+    on_node.refuse_foreign(job.ask_each(job.nodes.minions, on_node.traces))
+    job.ask(job.leader(), on_node.create)
+    _await_guest(trial)
+    return Found()
+
+
+def migrate(trial: Trial) -> Found:
+    """Migrate the VM from each host to each other host. The job refuses a move that restarts it."""
+    names = [node.name for node in trial.cluster.nodes]
+    for node in route(names):
+        move.apply(trial.with_vm(), [NAME], to=node, confirm="", test=False)
+    _await_guest(trial)
+    return Found(f"{len(names) * (len(names) - 1)} directions")
+
+
+def route(names: Sequence[str]) -> Iterator[str]:
+    """Yield hosts so that each follows each other one."""
+    for place, first in enumerate(names[:-1]):
+        yield first
+        for other in names[place + 1 :]:
+            yield from (other, first)
+
+
+def snapshot(trial: Trial) -> Found:
+    """Take a snapshot of the running VM, and merge it again."""
+    snapshots.create(trial.with_vm(), NAME, _SNAPSHOT)
+    _await_guest(trial)
+    snapshots.delete(trial.with_vm(), NAME, _SNAPSHOT, confirm=NAME)
+    _await_guest(trial)
+    return Found()
+
+
+def back_up(trial: Trial) -> Found:
+    """Back the VM up, and boot that backup."""
+    if _backups(trial):
+        hint = f"salt-run kvmha.vm_backups {NAME}, then salt-run kvmha.delete_backup"
+        raise Refused(f"there are backups of {NAME} that this test has not made", hint=hint)
+    trial.note(has_backups=True)
+    backups.apply(trial.with_vm(), [NAME])
+    proof.apply(trial.with_vm(), NAME)
+    return Found()
+
+
+def _backups(trial: Trial) -> list[str]:
+    return [entry["name"] for entry in backups.listing(trial.plain(), [NAME])["backups"]]
+
+
+def fence(trial: Trial, node: str) -> Found:
+    """Move the VM to ``node``, fence that, and wait until it is back."""
+    _put_on(trial, node)
+    try:
+        done = failover_test.on_request(trial.with_vm(), confirm=trial.cluster.cluster.name)
+    except KvmhaError as error:
+        raise KvmhaError(f"{error}\nTo examine fencing: salt '*' fencing.status") from None
+    (change,) = done["changes"]
+    result = change["new"]
+    if result["fenced"] != node:
+        text = f"{NAME} has left {node}, so {result['fenced']} was fenced"
+        raise KvmhaError(text, hint="repeat the command")
+    parts = ", ".join(f"{part} {result[part]:.0f} s" for part in ("detection", "fencing", "start"))
+    return Found(parts, {NAME: result["seconds"]})
+
+
+def drill(trial: Trial, name: str) -> Found:
+    """Run the drill ``name``, with the VM on the host that has the fewest others."""
+    job = Job.begin(trial.plain(), TITLE, test=False, needs=BASIC)
+    _put_on(trial, least_used(job))
+    # The first check has compared all. With one more VM, the pillar can imply other timeouts.
+    answer = drills.run(trial.with_vm(), name, confirm=trial.cluster.cluster.name, drift=False)
+    if not (record := answer.get("record")):
+        raise Refused("\n".join([f"the drill {name} was refused:", *answer["problems"]]))
+    if record["verdict"] == "interrupted":
+        raise Interrupted
+    downtimes = {it["name"]: it["seconds"] for it in record["absences"] if it["seconds"]}
+    lines = [why for step in record["steps"] if step["verdict"] in WRONG for why in step["why"]]
+    lines = [f"the drill has the verdict {record['verdict']}", *lines, *record["problems"]]
+    report = f"salt-run kvmha.report drill={record['id']}"
+    if record["verdict"] != "passed" or not record["healed"]:
+        return Found(report, downtimes, "\n".join(lines))
+    steps = zip(scenarios.all_of(trial.cluster)[name].steps, record["steps"], strict=False)
+    seen = "; ".join(why for step, done in steps if step.fault for why in done["why"])
+    return Found(f"after the fault: {seen}; see {report}", downtimes)
+
+
+def least_used(job: Job) -> str:
+    """Return the host with the fewest VMs that cannot migrate, and then with the fewest VMs."""
+    live = job.cluster.migrating_vms
+
+    def load(node: str) -> tuple[int, int]:
+        vms = [vm for vm, hosts in job.snapshot.places.items() if node in hosts and vm != NAME]
+        return sum(vm not in live for vm in vms), len(vms)
+
+    return min((node.name for node in job.cluster.nodes), key=load)
+
+
+def _put_on(trial: Trial, node: str) -> None:
+    """The confirmation permits a restart of the test's VM, and of no other."""
+    move.apply(trial.with_vm(), [NAME], to=node, confirm=NAME, test=False)
+    master, limit = trial.with_vm(), trial.cluster.deadlines.resources / 1000
+    master.wait(lambda: "\n".join(validate(master)), timeout=limit, interval=2)
+
+
+def _await_guest(trial: Trial) -> None:
+    master = trial.with_vm()
+
+    def missing() -> str:
+        return "\n".join(check_gate(master, "guests", writing=True)["problems"])
+
+    master.wait(missing, timeout=trial.cluster.deadlines.heartbeat / 1000, interval=2)
+
+
+def recover(trial: Trial, earlier: Record | None) -> None:
+    """Undo what the ``earlier`` run has left. A host that it has fenced gets the time to return."""
+    was_killed = bool(earlier and not earlier.is_finished)
+    _end_maintenance(trial)
+    if was_killed:
+        _settle(trial, "storage")
+    clean_up(trial)
+    if was_killed:
+        _settle(trial, "vms")
+
+
+def _settle(trial: Trial, gate: str) -> None:
+    with suppress(TimedOut):  # the first check names the problems
+        Job.begin(trial.plain(), TITLE, test=False).wait(gate)
+
+
+def clean_up(trial: Trial) -> Found:
+    """End the test's maintenance, and remove its VM and backups."""
+    _end_maintenance(trial)
+    job = Job.begin(trial.plain(), TITLE, test=False, needs=BASIC)
+    seen = traces(job)
+    if able := [node for node in seen if seen[node].folders]:
+        job.ask(job.leader(without=job.nodes.minions.keys() - {*able}), on_node.remove)
+    elif not seen:
+        job.ask(job.leader(), on_node.traces)  # raises with the reason
+    if trial.record.has_backups:
+        if trial.cluster.vm_backups.directory and (names := _backups(trial)):
+            backups.delete(trial.plain(), NAME, names, confirm=NAME)
+        trial.note(has_backups=False)
+    lock.acquire(trial.master, trial.cluster, TITLE)
+    return Found()

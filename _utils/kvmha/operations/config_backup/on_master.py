@@ -1,0 +1,137 @@
+"""Backups on the master: taking, listing, comparing and unpacking them."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from kvmha.core import files, printable
+from kvmha.core.errors import KvmhaError
+from kvmha.core.plan import Plan
+from kvmha.core.printable import counted
+from kvmha.core.unknown import Unknown
+from kvmha.jobs.nodes import Nodes
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.salt_adapter.modules import own_path
+from kvmha.jobs.seal import Keys
+from kvmha.model.cluster import ClusterSpec
+from kvmha.operations.config_backup import objects as backup
+from kvmha.operations.config_backup import on_node, reading
+from kvmha.operations.config_backup.store import Store, names_in
+from kvmha.stack import node_calls
+
+_FOLDER = "backups"
+
+
+def has_backups(master: Master, cluster: ClusterSpec) -> bool:
+    """Return True if there is a backup, which shows that Pacemaker has run. Needs no keys."""
+    return bool(names_in(master.folder_of(cluster) / _FOLDER))
+
+
+def store_of(master: Master, cluster: ClusterSpec | None = None) -> Store:
+    """Return the backups of ``cluster``, by default the master's."""
+    folder = master.folder_of(cluster or master.cluster(None)[1]) / _FOLDER
+    return Store(folder, Keys.of_master(master.opts), master.opts.get("user", ""))
+
+
+def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
+    """Return all objects as they are now, and a line for each that could not be read."""
+    pillar, cluster = master.cluster(None)
+    nodes, parts, gaps = Nodes.of(master, pillar, cluster), [], []
+    answers = nodes.try_each(master.in_service(cluster), on_node.sealed_objects)
+    for node, sealed in answers.items():
+        part = sealed if isinstance(sealed, Unknown) else _unsealed(nodes, keys, node, sealed)
+        if isinstance(part, Unknown):
+            gaps.append(f"{node}: {part.reason}")
+        else:
+            parts.append(part)
+    objects = {"pillar": json.dumps(master.document(None), indent=1, default=str) + "\n"}
+    for part in sorted(parts, key=lambda part: not part.live):  # a running node's CIB first
+        objects = part.objects | objects
+    errors = (error for part in parts for error in part.errors.items())
+    gaps += [f"{name}: {why}" for name, why in errors if name not in objects]
+    lines = [printable.line(f"not in the backup: {gap}") for gap in dict.fromkeys(gaps)]
+    return dict(sorted(objects.items())), lines
+
+
+def _unsealed(nodes: Nodes, keys: Keys, node: str, sealed: str) -> reading.Collected | Unknown:
+    """Return the part of ``node``, with only the objects that it may speak for."""
+    try:
+        content = keys.with_minion(nodes.master.opts, nodes.minions[node]).unseal(sealed)
+    except KvmhaError as error:
+        return Unknown(str(error))
+    part: reading.Collected | Unknown = node_calls.result(reading.collect, {"result": content})
+    if isinstance(part, Unknown):
+        return part
+    own = {name: text for name, text in part.objects.items() if backup.may_come_from(node, name)}
+    return replace(part, objects=own)
+
+
+def fetch_key(nodes: Nodes, node: str) -> bytes:
+    """Return corosync's key on ``node``; empty if it has none."""
+    opts, sealed = nodes.master.opts, nodes.ask(node, on_node.sealed_key)
+    key = Keys.of_master(opts).with_minion(opts, nodes.minions[node]).unseal(sealed)
+    return str(key).encode(errors="surrogateescape")
+
+
+def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
+    """Take a backup; return its name as ``backup``, and its gaps as ``problems``.
+
+    A ``note`` says if that is an earlier one. There is none of hosts that never were a cluster.
+    With ``prune``, the oldest make room.
+    """
+    store = store_of(master)
+    objects, gaps = collect(master, store.keys)
+    if "cib" not in objects:
+        return {"backup": "", "problems": gaps}
+    reason += "; incomplete" if gaps else ""
+    earlier = store.names()
+    name = store.add(objects, reason, master.cluster(None)[1].backups if prune else None)
+    note = "nothing has changed since this backup, so no new one was stored"
+    return {"backup": name, "note": note if name in earlier else "", "problems": gaps}
+
+
+def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
+    """Take a backup for a job; return notes about its gaps.
+
+    An unreadable object holds up nothing, since the job may be the repair. A master that cannot
+    write does: OSError.
+    """
+    try:
+        taken = take(master, reason, prune=prune)
+    except KvmhaError as error:
+        return Plan(notes=(f"no backup was taken: {error}",))
+    if taken["backup"]:
+        master.progress(f"backup {reason}: {taken['backup']}")
+    return Plan(notes=tuple(taken["problems"]))
+
+
+def listed(master: Master) -> dict[str, Any]:
+    """Return ``backups``: a line for each, oldest first."""
+    store = store_of(master)
+    return {"backups": [f"{name}  {store.reason(name)}" for name in store.names()]}
+
+
+def diff(master: Master, old: str, new: str = "") -> dict[str, Any]:
+    """Return the changes from the backup of the date ``old`` to that of ``new``, or to now."""
+    store = store_of(master)
+    first, last = store.find(old), store.find(new) if new else "now"
+    objects, gaps = (store.load(last), []) if new else collect(master, store.keys)
+    changes = tuple(backup.diff(store.load(first), objects))
+    summary = f"{counted(len(changes), 'difference')} between {first} and {last}"
+    return dict(printable.data(Plan(changes, notes=(*gaps, summary)).to_dict(), printable.line))
+
+
+def unpack(master: Master, date: str, path: str) -> dict[str, Any]:
+    """Write the backup of ``date`` as plain files into the new folder ``path``."""
+    path, store = own_path(master.opts, path), store_of(master)
+    objects = store.load(store.find(date))
+    if Path(path).exists():
+        raise KvmhaError(f"{path} already exists", hint="specify a new directory")
+    files.make_folder(path, mode=0o700)
+    files.require_private(path)
+    for name, text in objects.items():
+        files.write(Path(path, name), backup.plain(name, text), mode=0o600)
+    return {"written": [str(Path(path, name)) for name in objects]}

@@ -1,0 +1,84 @@
+"""The end of a deployment: a second plan, which must be empty."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from kvmha.core import printable
+from kvmha.core.allowance import Allowance
+from kvmha.core.errors import Problem
+from kvmha.core.plan import DEPLOY
+from kvmha.jobs import excuses
+from kvmha.jobs.health import keep_as_latest
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.observing.problems import gates, sickness
+from kvmha.observing.problems.grouping import grouped
+from kvmha.operations.deployment import copies, installations
+from kvmha.operations.plans import cluster_plan
+from kvmha.operations.plans.decisions import decisions
+from kvmha.operations.plans.survey import Survey
+from kvmha.operations.steps import surveying
+from kvmha.operations.steps.stages import VALIDATED, steps
+from kvmha.stack.host.desired_runtime import RESET
+from kvmha.stack.stages.steps import Kind
+
+_MOST = 3  # addresses that a line names
+
+
+def left(master: Master) -> tuple[list[str], list[str]]:
+    """Plan the nodes' steps again at the end of a run; return the failures, and notes.
+
+    Validation becomes due if the cluster has problems by now.
+    """
+    pillar, cluster = master.cluster(None)
+    decided = decisions(master.run)
+    settled = decided.due.settled if decided.due else ()
+    # A restart without permission is a note of its own step.
+    listed = [it for it in steps(cluster) if it.kind is not Kind.RESTART and it.id not in settled]
+    seen = surveying.observe_again(master, cluster, pillar, frozenset(it.id for it in listed))
+    snapshot, names = excuses.applied(master, seen.snapshot), master.in_service(cluster)
+    keep_as_latest(master, snapshot, is_unjudged=True)
+    if decided.due and gates.gate("validated").quick.problems_among(cluster, snapshot, names):
+        decided.due.idle.pop(VALIDATED, None)
+    is_partial = bool(seen.failures) or any(cluster_plan.unplanned(listed, seen.answers))
+    parts = cluster_plan.parts(listed, seen.answers)
+    remaining = cluster_plan.joined(parts.values(), Allowance()).lines
+    lines = [
+        line.text(names)
+        for line in copies.set_aside(master, installations.set_aside(master, remaining, snapshot))
+        # A timer's run may fail at any time; the status reports that.
+        if not line.change.address.endswith(RESET)
+    ]
+    if lines:
+        lines.insert(0, "These changes were not made, or were undone meanwhile:")
+    if reasons := grouped(_unconfirmed(master, seen), names):
+        lines += ["These changes were not reported, and cannot be checked:", *reasons]
+    hint = f"(hint: {DEPLOY} again; if they remain, send salt-run kvmha.support with a bug report)"
+    notes = _side_effects(master, is_partial=is_partial) + sickness.notes(cluster, snapshot)
+    return [*lines, hint] if lines else [], notes
+
+
+def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
+    """Yield why a step cannot be planned any more, if no step reported a change that it planned.
+
+    A silent node is left to the validation.
+    """
+    errors = {it.place: it.message for it in seen.failures if seen.snapshot.node(it.place).answered}
+    leader, unreported = cluster_plan.chosen(seen.answers), decisions(master.run).unreported
+    for step, planner, plan in decisions(master.run).expected:
+        node = leader if step.is_once and leader else planner
+        reason = errors.get(node)
+        if node in seen.answers:
+            now = seen.answers[node].of(step)
+            reason = now.error if now.later is None else f"cannot read {now.later}"
+        addresses = [change.address for change in plan.changes if change.address in unreported]
+        if addresses and reason is not None:
+            yield Problem(node, printable.line(f"{printable.some(addresses, _MOST)}: {reason}"))
+
+
+def _side_effects(master: Master, *, is_partial: bool) -> list[str]:
+    """Return a note on the planned changes that no step has reported."""
+    named = printable.some(sorted(decisions(master.run).unreported), _MOST)
+    if named and is_partial:
+        return [f"planned, but not confirmed: {named} (hint: salt-run kvmha.plan)"]
+    return [f"planned, and in effect through other changes: {named}"] if named else []

@@ -1,0 +1,41 @@
+"""The question before a deployment. It precedes the orchestration, whose ``allow`` is fixed."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from kvmha.core.change import Disruption
+from kvmha.core.errors import Refused
+from kvmha.jobs import attendant, excuses, lock
+from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.deployment import planner
+from kvmha.operations.plans import preview
+
+
+def ask(
+    master: Master,
+    spec: dict[str, Any] | None = None,
+    allow: str | dict[str, Any] = "",
+    details: bool = False,
+) -> dict[str, Any]:
+    """Show the plan; return the ``allow`` that deploys it, or raise Refused.
+
+    A given ``allow`` is never widened. If no orchestration is needed, ``text`` is the result.
+    """
+    cluster, user = master.cluster(spec)[1], attendant.current()
+    lock.acquire(master, cluster, "a deployment")
+    master.progress("plan: collecting the changes from all nodes")
+    data = planner.plan(master, spec, allow)
+    if data["problems"] or (allow and data["refused"]):
+        raise Refused(preview.refusal(data, details=details))
+    text = preview.text(data | {"permission": "Your answer gives it."}, details=details)
+    if not data["changes"]:
+        user.agreed = frozenset(preview.effects(data))
+        if data["health"]:  # the gates wait for the cluster
+            return {"allow": allow}
+        excuses.end(master)
+        return {"allow": allow, "text": text}
+    lock.release()
+    impact = max(Disruption.from_name(item["disruption"]) for item in data["plan"])
+    user.ask(text, preview.effects(data), impact, cluster.cluster.name)
+    return {"allow": allow or data["outline"]["needs"]}

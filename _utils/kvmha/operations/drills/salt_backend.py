@@ -1,0 +1,157 @@
+"""The backend of drills on a real cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Concatenate
+
+from kvmha.core.unknown import Unknown
+from kvmha.jobs.nodes import C, Nodes, P, R, Wait, is_silent
+from kvmha.model.drills import ARRAY_RETURN
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.operations.drills import on_node, orders
+from kvmha.operations.drills.backend import NO_ANSWER, NoAnswer
+from kvmha.operations.drills.record import Record
+from kvmha.stack.node_calls import NodeContext
+
+_JOINING = 180.0  # seconds from the end of faults until fencing: nodes have to have joined
+_MOVE = "migrate"  # done by Pacemaker, not by a fault on a node
+
+
+def for_all(_answers: object) -> Mapping[str, Wait]:
+    """Wait for every node: one that the cluster has given up may live, and have a fault."""
+    return {}
+
+
+@dataclass
+class OverSalt:
+    """A ``drills.backend.Backend``. ``drill`` is the record's id; ``poll`` takes a snapshot.
+
+    An order waits for a busy node as any command does. A node that was silent at the last poll,
+    or that a fault may end, gets only the deadline of a check: waiting would blur the times.
+    """
+
+    drill: str
+    nodes: Nodes
+    poll: Callable[..., Snapshot]
+    clock: Callable[[], float]
+    pause: Callable[[float], None]
+    say: Callable[[str], None]
+    keep: Callable[[Record], None]
+    _moved: set[str] = field(default_factory=set)
+    _suspended: bool = False
+    _silent: Collection[str] = ()
+
+    def observe(self, *, disks_hang: bool = False) -> Snapshot:
+        """Return what all nodes report now."""
+        snapshot = self.poll(disks_hang=disks_hang)
+        self._silent = [node.name for node in snapshot.nodes if not node.answered]
+        return snapshot
+
+    def arm(self, seconds: float) -> Mapping[str, str]:
+        """Set the dead-man timers of every node: first faults end, then fencing comes back."""
+        arm, delay = on_node.arm_healing, max(seconds, 10.0)
+        problems = _problems(self._order(self._all, arm, self.drill, delay))
+        return (self._arm_orders(seconds) if self._suspended else {}) | problems
+
+    def inject(self, node: str, fault: str, arguments: Mapping[str, Any], *, may_end: bool) -> str:
+        """Make a fault on ``node``, return its disks to it, or have Pacemaker move a VM there."""
+        if fault == ARRAY_RETURN:
+            return self._heal([node]).get(node, "")
+        if fault == _MOVE:
+            vm = str(arguments["vm"])
+            self._moved.add(vm)
+            return self._on_any(orders.move, vm, node)
+        if may_end:
+            self._silent = [*self._silent, node]
+        answers = self._order([node], on_node.inject, self.drill, fault, arguments)
+        if is_silent(answers[node]):
+            raise NoAnswer
+        return _problems(answers).get(node, "")
+
+    def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
+        """Make a fault on all nodes with one job, and wait for ``seconds`` at most."""
+        nodes, inject = replace(self.nodes, patience=seconds).within(seconds), on_node.inject
+        return _problems(nodes.try_until(for_all, self._all, inject, self.drill, fault, {}))
+
+    def heal(self) -> Mapping[str, str]:
+        """Take the faults of this drill away, from all nodes."""
+        if self._moved:
+            self._on_any(orders.clear, sorted(self._moved))
+        return self._heal(self._all)
+
+    def in_force(self) -> list[str]:
+        """Return the faults that nodes still have. The snapshot reports a silent node."""
+        lines = []
+        for node, faults in self._order(self._all, on_node.in_force).items():
+            if not isinstance(faults, Unknown):
+                lines += [f"{node}: {fault} is still active" for fault in faults]
+            elif not is_silent(faults):
+                lines.append(f"{node}: cannot check its faults: {faults.reason}")
+        return lines
+
+    def stop_all(self, seconds: float) -> str:
+        """Set the timers that undo it, then stop all resources."""
+        self._suspended = True
+        return self._with_timers(seconds, orders.stop_all)
+
+    def fencing_off(self, seconds: float) -> str:
+        """Set the timers anew, then have nobody fenced."""
+        return self._with_timers(seconds, orders.disable_fencing)
+
+    def resume(self) -> str:
+        """Switch fencing on and let resources start; the timers stay where that failed."""
+        if why := self._on_any(orders.enable_fencing):
+            hint = f"salt NODE kvmha_drill_cluster.enable_fencing confirm={self.nodes.cluster}"
+            return f"fencing may still be off: {why} (hint: {hint})"
+        self._order(self._all, orders.disarm)
+        return ""
+
+    def forget(self, resources: Sequence[str]) -> str:
+        """Have Pacemaker forget the failures of ``resources``."""
+        return self._on_any(orders.cleanup, resources)
+
+    @property
+    def _all(self) -> Collection[str]:
+        return self.nodes.minions
+
+    def _order(
+        self,
+        names: Collection[str],
+        function: Callable[Concatenate[C, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> dict[str, R | Unknown]:
+        waits = dict.fromkeys(self._silent, Wait.BRIEFLY)
+        return self.nodes.try_until(lambda _: waits, names, function, *args, **kwargs)
+
+    def _heal(self, names: Collection[str]) -> dict[str, str]:
+        return _problems(self._order(names, on_node.heal, self.drill))
+
+    def _arm_orders(self, seconds: float) -> dict[str, str]:
+        return _problems(self._order(self._all, orders.arm, seconds + _JOINING))
+
+    def _with_timers(self, seconds: float, order: Callable[[NodeContext], None]) -> str:
+        if problems := self._arm_orders(seconds):
+            return "; ".join(f"{node}: {why}" for node, why in problems.items())
+        return self._on_any(order)
+
+    def _on_any(
+        self, function: Callable[Concatenate[C, P], object], /, *args: P.args, **kwargs: P.kwargs
+    ) -> str:
+        """Try one node after the other; return why the last failed, if all did."""
+        why = ""
+        for name in self._all:
+            if not (why := _problems(self._order([name], function, *args, **kwargs)).get(name, "")):
+                break
+        return why
+
+
+def _problems(answers: Mapping[str, object]) -> dict[str, str]:
+    return {
+        node: NO_ANSWER if is_silent(answer) else answer.reason or "it has failed"
+        for node, answer in answers.items()
+        if isinstance(answer, Unknown)
+    }

@@ -1,0 +1,1 @@
+"""A deployment's plan as data, and its preview and report. No I/O."""

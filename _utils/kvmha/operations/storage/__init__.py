@@ -1,0 +1,1 @@
+"""Operations on shared storage: growth, and the check and removal of a filesystem."""

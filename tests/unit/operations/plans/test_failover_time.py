@@ -1,0 +1,99 @@
+"""The failover time that a pillar implies, and when the plan shows it."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+import yaml
+
+from kvmha.core.allowance import Allowance
+from kvmha.core.plan import Change, Plan
+from kvmha.operations.plans import cluster_plan, failover_time, preview
+from kvmha.operations.plans.cluster_plan import CLUSTER, Part
+from kvmha.stack.pillar import load
+from tests.conftest import ROOT
+
+
+def test_the_lab_is_expected_to_take_what_the_benchmark_measures(example):
+    """Its floor is token 10.7 + consensus 12.8 + msgwait 30 + start 4.1."""
+    time = failover_time.expected(load(example("lab")))
+    assert (time.seconds, time.detection, time.fencing, time.devices) == (58, 24, 30, "sbd")
+    assert time.fallback is None
+
+
+def test_without_disks_the_watchdog_is_waited_for(example):
+    spec = load(example("diskless"))
+    assert failover_time.expected(spec).fencing * 1000 == 2 * spec.fencing.sbd.watchdog_timeout
+
+
+def test_two_nodes_wait_for_their_delays(example):
+    time = failover_time.expected(load(example("two_node")))
+    assert time.delays > 60 and f"up to {time.seconds} s" in time.text()
+
+
+@pytest.fixture
+def fast(example):
+    """Return the manual's section on a shorter failover, and its pillar."""
+    text = (ROOT / "docs/how-to/fencing.md").read_text().partition("## Shorten the failover")[2]
+    block = re.search(r"```yaml\n(.*?)```", text, re.DOTALL)[1]
+    return text, example("three_node") | yaml.safe_load(block)["kvmha"]
+
+
+def test_a_power_device_first_takes_what_the_manual_says(fast):
+    text, pillar = fast
+    time = failover_time.expected(load(pillar))
+    assert time.text() in text and time.with_power <= 15
+
+
+def test_a_board_without_power_times_out_before_the_next_level(fast):
+    time = failover_time.expected(load(fast[1]))
+    assert (time.seconds, time.devices, time.fallback) == (105, "sbd", None)
+    assert "power loss: up to 105 s" in time.text()
+
+
+def test_a_power_switch_does_not_lose_power_with_its_host(fast):
+    _, pillar = fast
+    for device in pillar["fencing"]["devices"]:
+        device["agent"] = "fence_apc_snmp"
+    time = failover_time.expected(load(pillar))
+    assert (time.seconds, time.fallback) == (13, 105)
+
+
+def test_a_board_is_no_fallback_after_a_power_loss(example):
+    assert failover_time.expected(load(example("small_site"))).fallback is None
+
+
+def test_boards_alone_promise_no_failover_after_a_power_loss(fast):
+    _, pillar = fast
+    del pillar["fencing"]["sbd"], pillar["fencing"]["levels"]
+    assert "power loss: none" in failover_time.expected(load(pillar)).text()
+
+
+@pytest.mark.parametrize("levels", [slice(0), slice(1, None)], ids=["no levels", "one node less"])
+def test_the_slowest_device_and_node_count(fast, levels):
+    _, pillar = fast
+    pillar["fencing"]["levels"] = pillar["fencing"]["levels"][levels]
+    time = failover_time.expected(load(pillar))
+    assert (time.seconds, time.devices) == (105, "sbd")
+
+
+@pytest.mark.parametrize(
+    ("address", "is_shown"),
+    [
+        ("corosync.conf:totem.token", True),
+        ("corosync.conf:nodelist.node[ha-host4]", True),
+        ("cib:fencing-level/fl-ha-host1-1", True),
+        ("sbd:/dev/sdb:header", True),
+        ("corosync.conf:totem.token_warning", False),
+        ("cib:primitive/fencing-ipmi1/param/ip", False),
+        ("cib:primitive/vm-db1", False),
+    ],
+)
+def test_the_text_has_it_only_if_a_change_affects_it(example, address, is_shown):
+    part = Part({CLUSTER: Plan((Change.between(address, None, "1"),))})
+    plan = cluster_plan.joined([part], Allowance())
+    data = preview.of_plan(plan, [], cluster=load(example("lab")))
+    assert data["failover_time"]["seconds"] == 58
+    assert ("Expected failover" in preview.text(data)) == is_shown
+    assert "about 58 s" in preview.text(data, details=True)
