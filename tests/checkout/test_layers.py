@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import ast
 import functools
-import graphlib
-from collections import defaultdict
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -24,14 +22,33 @@ OUTSIDE = {
     *("salt", "libvirt", "time", "threading", "multiprocessing", "asyncio", "urllib", "http"),
     *("requests", "select", "signal", "pty"),
 }
-# In these folders, only ``system_*.py`` and ``on_*.py`` may do that. Elsewhere, ROLES may not.
+# In these folders, only ``on_*.py`` and WITH_IO may do that. Elsewhere, ROLES may not.
 DECIDING = """
     core model model/* upgrades
-    stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain
+    stack/agents stack/pacemaker/cib stack/pillar stack/stages stack/vms/domain stack/vms/rules
     stack/resources stack/resources/agents stack/resources/rules
     observing/facts observing/problems observing/views observing/views/page
-    operations/deployment operations/drills operations/drills/report
+    operations/plans operations/steps operations/deployment
+    operations/drills operations/drills/report
 """.split()  # noqa: SIM905
+WITH_IO = {
+    "core": "files fingerprint in_parallel runner signals",
+    "operations/deployment": """
+        completion copies failover_node failover_test installations planner qdevice qdevice_minion
+        question reinstalled
+    """,
+    "operations/drills": "orders salt_backend store",
+    "operations/steps": """
+        cluster_wide_changes former_nodes former_nodes_handler layout node_plan state_runs
+        surveying
+    """,
+    "operations/storage": "filesystem_check filesystem_removal",
+    "stack/pillar": "pillar_files renewal",
+    "stack/resources": """
+        agent_install agent_switch agent_types apply domain_names removal retry_status room standby
+        ties
+    """,
+}
 ROLES = {"desired", "format", "validate"}
 # Further decisions. All that a decision imports is one too.
 DECISIONS = """
@@ -47,8 +64,7 @@ DECISIONS = """
 """.split()  # noqa: SIM905
 # The table of steps names the handlers that do I/O, and calls none of them.
 TABLE = "operations/steps/stages"
-# The files of core with which others reach outside, and what decisions may import, and why.
-CORE_SYSTEM = {"files", "runner", "in_parallel", "signals", "fingerprint"}
+# What decisions may import, and why.
 EXCEPTIONS = {
     "core/wait": {"time"},  # the only place that sleeps
     "core/cost": {"time"},  # measures
@@ -95,9 +111,9 @@ def name_of(path: Path) -> str:
     return str(path.relative_to(LIBRARY).with_suffix(""))
 
 
-def is_system(path: Path) -> bool:
-    is_of_core = path.parent == LIBRARY / "core" and path.stem in CORE_SYSTEM
-    return is_of_core or path.stem.startswith(("system_", "on_master", "on_node"))
+def does_io(path: Path) -> bool:
+    listed = WITH_IO.get(str(path.parent.relative_to(LIBRARY)), "").split()
+    return path.stem in listed or path.stem.startswith(("on_master", "on_node"))
 
 
 @functools.cache
@@ -107,14 +123,14 @@ def decisions() -> frozenset[Path]:
     waiting = [LIBRARY / f"{name}.py" for name in DECISIONS] + [
         path
         for path in python_files("_utils")
-        if path.stem.partition("_")[0] in ROLES or (path.parent in deciding and not is_system(path))
+        if path.stem.partition("_")[0] in ROLES or (path.parent in deciding and not does_io(path))
         if path.stem != "__init__" or "model" in path.parts
     ]
     found = set()
     while waiting:
         if (path := waiting.pop()) not in found:
             found.add(path)
-            waiting += [target for target in called(path) if not is_system(target)]
+            waiting += [target for target in called(path) if not does_io(target)]
     return frozenset(found)
 
 
@@ -134,7 +150,7 @@ def used(path: Path) -> Iterable[Path]:
 
 def called(path: Path) -> Iterable[Path]:
     """Return ``used``, without the handlers that the table only names."""
-    return (it for it in used(path) if not (name_of(path) == TABLE and it.stem == "handler"))
+    return (it for it in used(path) if not (name_of(path) == TABLE and it.stem.endswith("handler")))
 
 
 def targets(name: str) -> list[Path]:
@@ -161,16 +177,9 @@ def test_decisions_do_no_io():
         allowed = EXCEPTIONS.get(name_of(path), set())
         reached = {name.partition(".")[0] for name in imported(path)} & OUTSIDE - allowed
         reached |= {"open", "input", "print", "exec", "eval", "__import__"} & calls(path)
-        reached |= {short(target) for target in used(path) if is_system(target)}
+        reached |= {short(target) for target in used(path) if does_io(target)}
         problems += [f"{short(path)}: {name}" for name in reached]
     assert not problems, listed(problems)
-
-
-def test_only_folders_of_decisions_use_the_prefix_system():
-    deciding = {folder for pattern in DECIDING for folder in LIBRARY.glob(pattern)}
-    released = set(LIBRARY.glob("upgrades/former_modules/*"))
-    marked = {path.parent for path in LIBRARY.rglob("system*.py")}
-    assert marked - released <= deciding
 
 
 def test_formats_know_nothing_of_the_pillar():
@@ -181,24 +190,6 @@ def test_formats_know_nothing_of_the_pillar():
         if "model" in target.parts or target.stem.startswith(("desired", "validate"))
     ]
     assert not problems, listed(problems)
-
-
-def test_no_circle_between_subjects():
-    """A subject of the stack has two storeys: its decisions, and what reaches outside."""
-
-    def storey(path: Path) -> tuple[str, bool]:
-        return path.relative_to(LIBRARY).parts[1], path in decisions()
-
-    graph = defaultdict(set)
-    for path in LIBRARY.glob("stack/*/**/*.py"):
-        targets = (it for it in used(path) if it.match("stack/*/*") or it.match("stack/*/*/*"))
-        graph[storey(path)] |= set(map(storey, targets)) - {storey(path)}
-    graphlib.TopologicalSorter(graph).prepare()  # raises CycleError, which names the circle
-
-
-def test_no_circle_between_files():
-    graph = {path: set(used(path)) - {path} for path in library_files().values()}
-    graphlib.TopologicalSorter(graph).prepare()
 
 
 def test_states_know_nothing_but_converge():

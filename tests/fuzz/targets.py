@@ -32,8 +32,8 @@ from kvmha.stack.pacemaker import (
 )
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.format_tools import reports
+from kvmha.stack.storage import format_gfs2 as gfs2
 from kvmha.stack.storage import format_health
-from kvmha.stack.storage.gfs2 import format as gfs2
 from kvmha.stack.storage.growth import format as growth
 from kvmha.stack.storage.iscsi import format as iscsi
 from kvmha.stack.storage.lvm import format_conf as lvm_conf

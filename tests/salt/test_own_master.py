@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import salt.version
 
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.operations.config_backup.store import Store
 from kvmha.stack.corosync import desired, format_conf
 from kvmha.stack.pillar import load

@@ -15,7 +15,7 @@ import pytest
 from lxml import etree
 
 from kvmha.core import xml_text
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.stack.pacemaker.cib import document as cib_document
 from kvmha.stack.pacemaker.cib.marks import marks
 from kvmha.stack.pillar import load

@@ -26,7 +26,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Result, Runner
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.salt_adapter.modules import is_refusal
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import USUAL, Aspect
 from kvmha.observing.facts.crm import reasons_in

@@ -22,8 +22,8 @@ from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
 from kvmha.jobs import lock as jobs_lock
 from kvmha.jobs.salt_adapter.modules import refuse_unconfirmed
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.jobs.salt_adapter.waiting import WORKING, Replies
-from kvmha.jobs.seal import Keys
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.readers import on_node as readers

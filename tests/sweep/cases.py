@@ -29,8 +29,8 @@ import json, pathlib, sys, tempfile
 try:
     from kvmha.stack.host import desired_boot
     from kvmha.stack.pillar import load
-    from kvmha.stack.resources.agents import system_install as system
-    from kvmha.stack.vms import desired_monitor
+    from kvmha.stack.resources import agent_install as system
+    from kvmha.stack.vms.domain import desired_monitor
 except ModuleNotFoundError:  # release 1.1
     from kvmha.host import desired_boot
     from kvmha.pillar import load

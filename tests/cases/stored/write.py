@@ -19,7 +19,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs import excuses, fencing_ledger
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.facts.fencing_history import NodeFencing
 from kvmha.operations.acceptance import record as acceptance
 from kvmha.operations.cli.completion import Names

@@ -30,7 +30,7 @@ from kvmha.jobs import excuses, fencing_ledger
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.acceptance import record as acceptance
 from kvmha.operations.cli.completion import Names
@@ -403,7 +403,7 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
         "_pillar/kvmha_pillar.py",  # runs without the library
         *(
             "operations/config_backup/objects.py",
-            "jobs/seal.py",
+            "jobs/salt_adapter/seal.py",
             "operations/status/deleted.py",
         ),
         *(

@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import serialize
 from kvmha.core.immutable import immutable
 from kvmha.jobs.salt_adapter import pki
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.stack.history.store import Batch, Store
 
 

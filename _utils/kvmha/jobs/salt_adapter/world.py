@@ -14,7 +14,7 @@ from kvmha.jobs.salt_adapter.node_pillar import forget
 from kvmha.jobs.salt_adapter.waiting import SaltJob
 
 # These ask the master for the pillar, which may have a new document or new keys.
-_READ_PILLAR = (".system_node_plan.survey", "state.sls")
+_READ_PILLAR = (".node_plan.survey", "state.sls")
 
 
 class World(Protocol):

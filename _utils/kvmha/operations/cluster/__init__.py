@@ -1,1 +1,1 @@
-"""Operations on the whole cluster and its storage."""
+"""Operations on the whole cluster."""

@@ -15,7 +15,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import own_path
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.config_backup import objects as backup
 from kvmha.operations.config_backup import on_node, reading

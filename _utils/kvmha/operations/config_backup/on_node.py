@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from kvmha.core.plan import Plan
 from kvmha.core.serialize import to_dict
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.operations.config_backup import reading
 from kvmha.operations.config_backup import restore as config_backup_restore
 from kvmha.operations.config_backup.reading import NodeConfig, collect, read

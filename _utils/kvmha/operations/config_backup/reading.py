@@ -16,12 +16,12 @@ from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.operations.config_backup import lvm
 from kvmha.stack.corosync import corosync
+from kvmha.stack.disks.format_written import RECORD
 from kvmha.stack.fencing import sbd
 from kvmha.stack.host import host
 from kvmha.stack.pacemaker import archive, pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.storage.ocfs2 import desired_o2cb
-from kvmha.stack.vms.domain.desired_disks import RECORD
 
 _SECONDS = 30.0
 _FILES = {

@@ -13,7 +13,7 @@ from kvmha.core import files, printable, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.values import utc
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.operations.config_backup.objects import Objects
 from kvmha.stack.corosync import authkey
 

@@ -104,7 +104,7 @@ def apply(
     is no part of that digest, since a change elsewhere in the CIB does no harm. Raises Refused for
     a plan above ``allow``, and KvmhaError when Pacemaker does not run here. Waits only if a VM or
     an address moves. One program when nothing is to change, else three, or four where something
-    runs. A live cluster with VMs needs ``switch_agents``: see ``agents.system_switch``.
+    runs. A live cluster with VMs needs ``switch_agents``: see ``agent_switch``.
     """
 
     def approved(todo: Plan) -> None:

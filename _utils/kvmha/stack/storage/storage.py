@@ -16,7 +16,7 @@ from kvmha.model.storage_part import HasStorage
 from kvmha.stack.disks import blockdev, disk_io, owners
 from kvmha.stack.host import host
 from kvmha.stack.storage import desired as storage_desired
-from kvmha.stack.storage.gfs2 import format as gfs2_format
+from kvmha.stack.storage import format_gfs2
 
 Volume = TypeVar("Volume")
 
@@ -90,7 +90,7 @@ def observe(runner: Runner, device: str) -> storage_desired.ObservedDisk:
 def _note(device: str) -> Note:
     """A GFS2 that has grown covers the place of the note, and a guest may have written there."""
     with suppress(ValueError):
-        if gfs2_format.end(partial(disk_io.read, device)) > blockdev.note_offset(device):
+        if format_gfs2.end(partial(disk_io.read, device)) > blockdev.note_offset(device):
             return NO_NOTE
     return blockdev.read_note(device)
 

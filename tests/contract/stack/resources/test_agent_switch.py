@@ -149,15 +149,15 @@ def test_nothing_is_switched_while_a_node_lacks_the_agent(node):
 def test_a_switch_ends_by_itself_when_its_job_is_killed(node):
     job = (
         "from kvmha.core.runner import Runner\n"
-        f"from {__name__} import AGENT, desired, system_switch\n"
-        "system_switch.run(Runner(), desired(AGENT))"
+        f"from {__name__} import AGENT, desired, agent_switch\n"
+        "agent_switch.run(Runner(), desired(AGENT))"
     )
     node.run(["touch", "/run/slow"])
     library = f"PYTHONPATH={ROOT}:{ROOT}/_utils"
     with subprocess.Popen([*inside(node.pid), "env", library, sys.executable, "-c", job]):
         held = lambda: "" if apply.marks(node, None) else "not held yet"  # noqa: E731
         eventually(held, timeout=120, interval=0.2)
-        node.run(["pkill", "-KILL", "-f", "system_switch.run"])
+        node.run(["pkill", "-KILL", "-f", "agent_switch.run"])
     (mark,) = apply.marks(node, None)
     assert "set unmanaged by a deployment" in mark["text"]
     node.run(["rm", "/run/slow"])

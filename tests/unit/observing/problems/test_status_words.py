@@ -7,7 +7,7 @@ import json
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import status
 from kvmha.operations.config_backup.store import Store

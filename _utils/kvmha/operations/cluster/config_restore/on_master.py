@@ -11,7 +11,7 @@ from kvmha.core.plan import Plan
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import Step, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.cluster.key import on_master as cluster_key
 from kvmha.operations.config_backup import objects as backup

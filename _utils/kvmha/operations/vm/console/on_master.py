@@ -17,7 +17,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import own_path
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm.console.format_screenshot import as_png
 from kvmha.operations.vm.console.on_node import Consoles, consoles

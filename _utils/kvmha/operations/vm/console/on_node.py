@@ -11,7 +11,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.immutable import immutable
-from kvmha.jobs.seal import Keys
+from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.operations.vm.console.format_screenshot import as_png
 from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.vms.domain import format as domain

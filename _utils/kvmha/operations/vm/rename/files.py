@@ -14,13 +14,13 @@ from kvmha.core.values import MIB
 from kvmha.model.cluster import ClusterSpec, monitor_path
 from kvmha.model.vms import Vm
 from kvmha.operations.vm.rename.substitution import Substitution
+from kvmha.stack.disks.format_written import RECORD as DISKS
 from kvmha.stack.host import host
 from kvmha.stack.vm_backup.format_records import SCRATCH
 from kvmha.stack.vms.actions import leftovers, moves
 from kvmha.stack.vms.domain import desired_monitor, overlays
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired import build
-from kvmha.stack.vms.domain.desired_disks import RECORD as DISKS
 from kvmha.stack.vms.domain.format_image import identify
 from kvmha.stack.vms.files import catalogues, folders, names
 from kvmha.stack.vms.files.names import Rename

@@ -11,7 +11,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
 from kvmha.stack.storage import desired as storage_desired
 from kvmha.stack.storage.desired import DesiredFilesystem, ObservedDisk
-from kvmha.stack.storage.gfs2.format import Volume
+from kvmha.stack.storage.format_gfs2 import Volume
 
 PROTOCOL = "lock_dlm"
 _JOURNAL_SMALLEST, _JOURNAL_LARGEST = 8 * MIB, 128 * MIB

@@ -12,10 +12,9 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
 from kvmha.stack.disks import blockdev, disk_io
 from kvmha.stack.host import host
-from kvmha.stack.storage import storage
+from kvmha.stack.storage import format_gfs2, storage
+from kvmha.stack.storage.format_gfs2 import Volume
 from kvmha.stack.storage.gfs2 import desired
-from kvmha.stack.storage.gfs2 import format as gfs2_format
-from kvmha.stack.storage.gfs2.format import Volume
 
 _INSTALL = "install gfs2-utils"
 
@@ -66,7 +65,7 @@ def _make(runner: Runner, spec: ClusterSpec, filesystem: Filesystem, planned: Pl
 def inspect(device: str) -> Volume | None:
     """Return the GFS2 volume on ``device``, None where there is none. Reads only."""
     try:
-        return gfs2_format.read(lambda offset, length: disk_io.read(device, offset, length))
+        return format_gfs2.read(lambda offset, length: disk_io.read(device, offset, length))
     except ValueError as error:
         raise KvmhaError(
             f"{device}: {error}", hint="salt-run kvmha.check_filesystem checks and repairs it"

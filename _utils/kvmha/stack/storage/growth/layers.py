@@ -19,8 +19,8 @@ from kvmha.model.volumes import lookup
 from kvmha.stack.disks import disk_io, identity, rescan
 from kvmha.stack.disks.disk_sources import key
 from kvmha.stack.host import format_fstab as fstab
+from kvmha.stack.storage import format_gfs2
 from kvmha.stack.storage.desired import RESERVED
-from kvmha.stack.storage.gfs2 import format as gfs2_format
 from kvmha.stack.storage.growth import format as growth_format
 from kvmha.stack.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Layer
 from kvmha.stack.storage.growth.format import Geometry
@@ -107,7 +107,7 @@ def geometry_of(runner: Runner, filesystem: Filesystem) -> Geometry:
         case "ocfs2":
             return growth_format.ocfs2(read(0, growth_format.OCFS2_HEAD))
         case "gfs2":
-            return Geometry(gfs2_format.end(read))
+            return Geometry(format_gfs2.end(read))
         case "xfs":
             return growth_format.xfs(runner.run(["xfs_growfs", "-n", filesystem.mount]).stdout)
     return growth_format.ext4(runner.run(["dumpe2fs", "-h", filesystem.device]).stdout)

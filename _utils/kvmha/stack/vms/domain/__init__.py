@@ -1,1 +1,1 @@
-"""libvirt's domain XML."""
+"""Building, comparing and reading libvirt's domain XML. No I/O."""

@@ -22,8 +22,7 @@ from kvmha.stack.disks import blockdev, disk_io
 from kvmha.stack.host import room
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
-from kvmha.stack.storage import storage
-from kvmha.stack.storage.gfs2 import format as gfs2_format
+from kvmha.stack.storage import format_gfs2, storage
 from kvmha.stack.storage.growth import format as growth_format
 from kvmha.stack.storage.growth import layers
 from kvmha.stack.storage.local import local
@@ -131,7 +130,7 @@ def test_the_end_of_gfs2_is_found_at_each_height_of_its_index(tmp_path, block, m
     disk = disks.sparse(tmp_path / "disk", mebibytes * MIB)
     options = ("-O", "-p", "lock_nolock", "-J", "8", "-r", "32", "-b", str(block))
     (blocks,) = re.findall(r"Filesystem size:.*\((\d+)", disks.run("mkfs.gfs2", *options, disk))
-    assert gfs2_format.end(partial(disk_io.read, disk)) == int(blocks) * block
+    assert format_gfs2.end(partial(disk_io.read, disk)) == int(blocks) * block
 
 
 def test_data_in_a_grown_gfs2_is_not_taken_for_a_note(tmp_path):

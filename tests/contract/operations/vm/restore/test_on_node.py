@@ -48,7 +48,7 @@ def deployed(example, changed, tmp_path, monkeypatch):
         folder.mkdir()
     monkeypatch.setattr(host, "mounts", lambda: {str(mount): {"device": "x", "type": "ocfs2"}})
     monkeypatch.setattr(definition, "_runs_here", lambda *_: False)
-    monkeypatch.setattr(definition.system_offers, "gather", lambda *_: {})
+    monkeypatch.setattr(definition.definition_offers, "gather", lambda *_: {})
     monkeypatch.setattr(stop.pacemaker, "status", lambda _: {})
     monkeypatch.setattr(stop, "guests", tuple)
     changes = {"storage.filesystems[0].mount": str(mount), "vms": [WEB1], "validate": {}}

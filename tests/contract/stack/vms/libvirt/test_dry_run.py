@@ -210,7 +210,7 @@ def site(daemon, tmp_path, monkeypatch):
     site = Site(daemon[0], tmp_path)
     table = {str(tmp_path): {"device": "none", "type": "ocfs2"}}
     monkeypatch.setattr(format_fstab, "mounts", lambda _text: table)
-    monkeypatch.setattr(definition.system_offers, "SYSTEM", site.uri)
+    monkeypatch.setattr(definition.definition_offers, "SYSTEM", site.uri)
     monkeypatch.setattr(desired, "QEMU_LOGS", str(tmp_path))
     for module in (definition, config_restore):
         monkeypatch.setattr(module, "Libvirt", lambda _runner: site.libvirt)

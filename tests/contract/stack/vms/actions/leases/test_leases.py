@@ -63,7 +63,7 @@ class Site:
         patch.setattr(leases.pacemaker, "settle", lambda *_: None)
         patch.setattr(leases.pacemaker, "require_cib", lambda _: self.cib)
         patch.setattr(leases.pacemaker, "query", lambda _: self.cib)
-        patch.setattr(ties.system_apply, "apply", lambda _, wanted, **__: self.merge(wanted))
+        patch.setattr(ties.apply, "apply", lambda _, wanted, **__: self.merge(wanted))
         patch.setattr(ties, "plain", lambda _, __, edit: edit)
         patch.setattr(ties, "transition", self._edit)
         patch.setattr(leases.configuration, "restart", self._restart)

@@ -17,7 +17,7 @@ from tests.support.real import disks
 OTHER = """
 import json, sys
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import vm_disks
+from kvmha.stack.vms.files import vm_disks
 spec = load(json.loads(sys.argv[1]))
 with vm_disks.alone(spec, spec.vms[0]):
     print("begun", flush=True)

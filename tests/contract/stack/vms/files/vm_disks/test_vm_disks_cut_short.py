@@ -76,7 +76,7 @@ def test_a_run_that_ends_at_any_point_is_continued_with_the_same_consent(
 HALF = """
 import sys
 from kvmha.stack.pillar import load
-from kvmha.stack.vms import vm_disks
+from kvmha.stack.vms.files import vm_disks
 from kvmha.core.runner import Runner
 import json
 class Slow(Runner):
