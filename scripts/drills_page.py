@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from kvmha.model.drills import FAULTS, Drill, Step
+from kvmha.model.drills import FAULTS, Drill, DrillStep
 from kvmha.operations.drills.expectations import step_text
 
 _NEEDS = {
@@ -47,7 +47,7 @@ def _nodes(drill: Drill) -> list[str]:
     return [f"{drill.nodes} nodes"] if drill.nodes > 2 else []
 
 
-def _describe_step(step: Step) -> str:
+def _describe_step(step: DrillStep) -> str:
     if not step.fault:
         return step_text(step)
     details = [*step.peers, *map(str, step.links), *map(str, step.arguments.values())]

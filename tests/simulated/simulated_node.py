@@ -45,7 +45,7 @@ from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.acceptance_vm import NAME as ACCEPTANCE_VM
 from kvmha.stack.resources.standby import without_node
 from kvmha.stack.services import desired_restarts
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import NodeStep
 from tests.simulated import cib_tools
 from tests.simulated.cluster_model import Cluster, Host, status_of
 from tests.simulated.corosync_settings import (
@@ -202,7 +202,7 @@ class Node:
             ],
         }
 
-    def _plan(self, step: Step) -> Answer:
+    def _plan(self, step: NodeStep) -> Answer:
         """A step without a stand-in has nothing to do."""
         stand_in = getattr(self, _PLANS.get(step.state, ""), lambda **_: NOTHING)
         try:

@@ -11,7 +11,7 @@ from kvmha.observing.facts.aspects import Tasks
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.stack.migration.offers import Offer
 from kvmha.stack.vm_backup.on_node import Outcome
-from kvmha.stack.vms.files.tasks.record import BACKUP, GIVING_WAY, Record
+from kvmha.stack.vms.files.tasks.record import BACKUP, GIVING_WAY, TaskRecord
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_node import Answer, Node
 
@@ -26,7 +26,9 @@ class NodeWithVmBackups(Node):
         )
 
     def _observed(self) -> ObservedNode:
-        jobs = {vm: Record(vm, kind, self.host.name, 0).job for vm, kind in self._busy().items()}
+        jobs = {
+            vm: TaskRecord(vm, kind, self.host.name, 0).job for vm, kind in self._busy().items()
+        }
         return replace(super()._observed(), tasks=Tasks(jobs))
 
     def migration__offer(self, question: Answer) -> Offer:
@@ -46,11 +48,11 @@ class NodeWithVmBackups(Node):
         self.host.tasks.pop(vm, None)
         return Plan()
 
-    def vm_tasks__listed(self, mount: str) -> tuple[Record, ...]:
+    def vm_tasks__listed(self, mount: str) -> tuple[TaskRecord, ...]:
         if not self.has_storage:
             raise Violation(f"{self.host.name} is asked for {mount}, which it has not mounted")
         return tuple(
-            Record(vm, kind, host.name, 0.0, stage="copying vda", percent=40)
+            TaskRecord(vm, kind, host.name, 0.0, stage="copying vda", percent=40)
             for host in self.cluster.hosts.values()
             for vm, kind in host.tasks.items()
             if mount == self.spec.storage.filesystems[0].mount

@@ -18,7 +18,7 @@ from kvmha.stack.vms.actions import cdrom_boot
 from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain.desired import complete
 from kvmha.stack.vms.domain.desired_installer import task_changes
-from kvmha.stack.vms.files.tasks.record import INSTALLATION, INTERRUPTED, Record
+from kvmha.stack.vms.files.tasks.record import INSTALLATION, INTERRUPTED, TaskRecord
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import files_of
 from tests.simulated.simulated_clones import NodeWithClones
@@ -102,7 +102,10 @@ def test_a_pinned_vm_is_installed_on_its_host(site_with, failures):
 
 
 def test_cancel_ends_an_interrupted_installer_on_its_host(site_with, monkeypatch):
-    site, killed = site_with({}), Record("app1", INSTALLATION, "ha-host2", 0.0, state=INTERRUPTED)
+    site, killed = (
+        site_with({}),
+        TaskRecord("app1", INSTALLATION, "ha-host2", 0.0, state=INTERRUPTED),
+    )
     (domains := site.cluster.hosts["ha-host2"].domains).add("app1")
     calls = {
         "listed": lambda _, mount: (killed,) if DISK.startswith(f"{mount}/") else (),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import yaml
 
-from kvmha.stack.vms.files.tasks.record import CLONE, INTERRUPTED, Record
+from kvmha.stack.vms.files.tasks.record import CLONE, INTERRUPTED, TaskRecord
 from tests.simulated.simulated_clones import NodeWithClones
 
 
@@ -19,7 +19,7 @@ def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
 
 def test_cancel_removes_a_killed_clone(site_with, monkeypatch):
     site, draft = site_with(), "/srv/vmstore/.web1.clone"
-    killed = (Record("web1", CLONE, "ha-host1", 0.0, state=INTERRUPTED),)
+    killed = (TaskRecord("web1", CLONE, "ha-host1", 0.0, state=INTERRUPTED),)
 
     def listed(_node, mount):
         return killed if draft.startswith(f"{mount}/") else ()

@@ -7,7 +7,7 @@ import itertools
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import BOTH, Sample
-from kvmha.operations.drills.record import Absence, Breach, Record, StepRecord
+from kvmha.operations.drills.record import Absence, Breach, DrillRecord, StepRecord
 from kvmha.stack.corosync.quorum import Cut, Outcome, Partition
 from tests.support.observed import observed as observed_node
 
@@ -307,7 +307,7 @@ def _record(scenario, steps, watched, *, settings=None, **more):
         "versions": VERSIONS,
     }
     data |= more
-    return Record(steps=steps, watched=watched, settings=SETTINGS | (settings or {}), **data)
+    return DrillRecord(steps=steps, watched=watched, settings=SETTINGS | (settings or {}), **data)
 
 
 PROVES = {

@@ -1,6 +1,6 @@
 """The two caches that ``functools`` lacks. Callers must not modify a cached result.
 
-``once_per_look`` is for reading from the host. It caches only within ``one_look``, a block that
+``cached_query`` is for reading from the host. It caches only within ``query_cache``, a block that
 changes nothing, so the next plan and every change read again. ``derived`` is for pure functions of
 objects that cannot be hashed.
 """
@@ -41,8 +41,8 @@ def _key(value: Any) -> _Same | str:
 
 
 @contextmanager
-def one_look() -> Iterator[None]:
-    """Enable ``once_per_look`` in a block that changes nothing, but not in its other threads."""
+def query_cache() -> Iterator[None]:
+    """Enable ``cached_query`` in a block that changes nothing, but not in its other threads."""
     before = _SEEN.set({})
     try:
         yield
@@ -50,8 +50,8 @@ def one_look() -> Iterator[None]:
         _SEEN.reset(before)
 
 
-def once_per_look(function: Callable[P, R]) -> Callable[P, R]:
-    """Cache the results of ``function`` until ``one_look`` ends, and not at all outside of it.
+def cached_query(function: Callable[P, R]) -> Callable[P, R]:
+    """Cache the results of ``function`` until ``query_cache`` ends, and not at all outside of it.
 
     Strings are compared by value, objects with a ``cache_key`` by that, and others by identity.
     """

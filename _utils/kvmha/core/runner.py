@@ -49,7 +49,7 @@ class Result:
 class Runner:
     """Runs programs and counts them (``started``)."""
 
-    cache_key = "runner"  # all runners get the same output: see ``memo.once_per_look``
+    cache_key = "runner"  # all runners get the same output: see ``memo.cached_query``
 
     def __init__(self) -> None:
         self.started = 0

@@ -26,7 +26,7 @@ from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 
 
 @immutable
-class Step:
+class JobStep:
     """What the preview shows (``plan``), and the action that does it.
 
     ``act`` returns what the result reports; None stands for the planned changes. It also runs if
@@ -41,7 +41,7 @@ class Step:
     if_failed: str = ""
 
     @classmethod
-    def wait_for(cls, gate: str) -> Step:
+    def wait_for(cls, gate: str) -> JobStep:
         """Return a step that only waits until ``gate`` is open."""
         return cls(Plan(), lambda: None, gate=gate)
 
@@ -57,7 +57,7 @@ class Work:
     maintenance window. ``named`` are the VMs that the user has named, in a job without a focus.
     """
 
-    steps: Sequence[Step] = ()
+    steps: Sequence[JobStep] = ()
     confirm: str = ""
     effect: str = ""
     command: Sequence[str] = ()
@@ -145,7 +145,7 @@ def run(
     return replace(done, base=todo.base, notes=notes, impact=()).to_dict()
 
 
-def preview(steps: Sequence[Step]) -> Plan:
+def preview(steps: Sequence[JobStep]) -> Plan:
     """Return the plan of all ``steps``."""
     base = "+".join(step.plan.base for step in steps if step.plan.base)
     return replace(Plan.joined(step.plan for step in steps), base=base)
@@ -161,7 +161,7 @@ def _effects(todo: Plan) -> list[str]:
     return [*(change.text() for change in todo.changes), *todo.impact]
 
 
-def perform(job: Job, steps: Iterable[Step]) -> Plan:
+def perform(job: Job, steps: Iterable[JobStep]) -> Plan:
     """Run each step and wait for its gate; return what was done. The first error ends it."""
     commands.acts()
     done = []

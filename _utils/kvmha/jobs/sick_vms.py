@@ -8,7 +8,7 @@ from dataclasses import replace
 from kvmha.core.plan import Plan
 from kvmha.jobs import excuses
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work
+from kvmha.jobs.runner import JobStep, Work
 from kvmha.observing.problems import sickness
 
 
@@ -33,7 +33,7 @@ def beside_sick_vms(name: str, plan: Callable[[Job], Work], *, test: bool) -> Ca
             if not test:
                 end()
             return replace(work, notes=[*work.notes, *excuses.blamed(master, job.snapshot)])
-        steps = [Step(Plan(), lambda: excuses.keep(master)), *work.steps]
+        steps = [JobStep(Plan(), lambda: excuses.keep(master)), *work.steps]
         notes = [*sickness.notes(job.cluster, job.snapshot), *work.notes]
         return replace(work, steps=steps, notes=notes, closing=closing)
 

@@ -73,7 +73,7 @@ def selector(text: str) -> Selector:
 
 
 @immutable
-class Step:
+class DrillStep:
     """``drills[].steps[]``: one action or wait, followed by a check of the outcome."""
 
     name: str = field("text", "Name of the step in plans and reports.", example="cut 1 from 3")
@@ -131,7 +131,9 @@ class Drill:
         "Statement that a successful run proves, shown in plans and reports.",
         example="Two of three nodes keep running without the third.",
     )
-    steps: tuple[Step, ...] = field("object", "Steps of the drill, in order.", many=True, of=Step)
+    steps: tuple[DrillStep, ...] = field(
+        "object", "Steps of the drill, in order.", many=True, of=DrillStep
+    )
     fencing: str = field(
         "text",
         "`off` stops all resources first, then disables fencing until the drill ends.",

@@ -197,7 +197,7 @@ def _act(minion: Minion, action: Callable[[], object]) -> object:
     """Run ``action``. Notify of a failed task, since the command may be gone by then."""
     from kvmha.stack.vms.files.tasks import record, tasks  # noqa: PLC0415
 
-    def notify(task: record.Record) -> None:
+    def notify(task: record.TaskRecord) -> None:
         from kvmha.stack.notifications.outbox import post  # noqa: PLC0415
 
         if task.kind not in record.GIVING_WAY:  # backups and proofs have messages of their own

@@ -55,7 +55,7 @@ from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain.format import render
 from kvmha.stack.vms.files import catalogues, folders, names, vm_disks
 from kvmha.stack.vms.files.format_catalogue import Catalogue, Saved
-from kvmha.stack.vms.files.tasks.record import Record as TaskRecord
+from kvmha.stack.vms.files.tasks.record import TaskRecord
 from kvmha.unattended.watcher import watcher
 from tests.support.drill_records import interrupted
 
@@ -115,7 +115,7 @@ def of_the_master(samples):
         excuses.RECORD: excuses.Excused("patch", "pillar:1", TIME, ("vm-web1",)),
         ABSENT: Absent(("ha-host2",)),
         "names.json": Names(("web1",), ("ha-host1",), ("ha-host1",)),
-        acceptance.FILE: acceptance.Record(
+        acceptance.FILE: acceptance.AcceptanceRecord(
             "alpha", "pillar:1", "1.2.0", TIME, (check,), maintenance="ha-host2", audits=audits
         ),
     }
@@ -180,18 +180,18 @@ def of_a_vm(samples):
     vm_disks._note(spec, vm, vm.disks[0], "finished")
     vm_disks.note_install(spec, vm, "finished")
 
-    importing._write(Path("web1"), importing.Record("/srv/import/web1.ova", "0123456789ab"))
+    importing._write(Path("web1"), importing.ImportRecord("/srv/import/web1.ova", "0123456789ab"))
     folders.Copier("/srv/vmstore/web1", "/srv/vms/web1", ()).record(["web1.xml"])
     copy = transfer.Copy("vda", "/var/lib/libvirt/images/web1.raw", OLD, 1 << 30, 1 << 20, False)
     entry = {"name": "web1", "memory": "1GiB", "disks": [{"file": "a.raw", "size": "1MiB"}]}
     begun = {
         ".moving.json": moves.Move("vda", OLD, NEW),
-        restore.record_path(Path()): restore.Record(starts=True),
+        restore.record_path(Path()): restore.RestoreRecord(starts=True),
         "task.json": TaskRecord("web1", "merge", "ha-host1", TIME, "one", "done"),
         changes._FILE: changes.Saved("kvmha-20261223T042640Z", {"vda 8388608": ((0, 65536),)}),
         transfer.RECORD: transfer.Begun((copy,), switches=True, pauses=True),
         names.RECORD: names.Rename("app1", "web1", ("app1",), ("/srv/vmstore",), True, True),
-        ".clone.json": clones.Record("web0", "", TIME, entry),
+        ".clone.json": clones.CloneRecord("web0", "", TIME, entry),
     }
     for path, record in begun.items():
         samples.record(path, record)

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from kvmha.core.memo import once_per_look, one_look
+from kvmha.core.memo import cached_query, query_cache
 from kvmha.core.runner import Runner
 
 
 def test_a_result_is_shared_by_all_runners_until_the_block_ends():
     calls = []
-    read = once_per_look(lambda _runner, name: calls.append(name))
-    with one_look():
+    read = cached_query(lambda _runner, name: calls.append(name))
+    with query_cache():
         for name in ("a", "b", "a"):
             read(Runner(), name)
     assert calls == ["a", "b"]

@@ -132,7 +132,8 @@ FORMATS = {
     ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
     "names.json": of_master("names.json", lambda s: s.cached("names.json", Names)),
     acceptance.FILE: of_master(
-        acceptance.FILE, lambda s: s.master.record(s.spec, acceptance.FILE, acceptance.Record)
+        acceptance.FILE,
+        lambda s: s.master.record(s.spec, acceptance.FILE, acceptance.AcceptanceRecord),
     ),
     "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
     "deployed.json": of_master(

@@ -8,7 +8,7 @@ from kvmha.core import serialize
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.facts.timeline import Sample
-from kvmha.operations.drills.record import Breach, Record, StepRecord
+from kvmha.operations.drills.record import Breach, DrillRecord, StepRecord
 from kvmha.stack.corosync.quorum import Outcome, Partition
 from tests.support.observed import observed
 
@@ -33,7 +33,7 @@ def test_a_record_comes_back_as_it_was():
     step = StepRecord(
         "cut", "cut 1-3", 1.0, 2.0, SNAPSHOT, (("ha-host1", "ha-host3"),), (outcome,), "observed"
     )
-    record = Record(
+    record = DrillRecord(
         id="partition3-1",
         scenario="partition3",
         proves="that",
@@ -46,7 +46,10 @@ def test_a_record_comes_back_as_it_was():
         watched=(Sample(0.0, {"web1": "ha-host1"}, {"vip": True}),),
         breaches=(Breach("one", 1.0, "why"),),
     )
-    assert serialize.from_dict(Record, json.loads(json.dumps(serialize.to_dict(record)))) == record
+    assert (
+        serialize.from_dict(DrillRecord, json.loads(json.dumps(serialize.to_dict(record))))
+        == record
+    )
 
 
 def test_keys_of_a_later_version_are_left_out():

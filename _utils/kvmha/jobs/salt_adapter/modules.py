@@ -13,7 +13,7 @@ from typing import Any, ParamSpec, TypeVar
 from kvmha.core import read_only, signals
 from kvmha.core.cost import meter
 from kvmha.core.errors import InvalidInput, KvmhaError, Refused, of_system, refuse_options
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.names import confirmation, confirms
 from kvmha.core.plan import Plan
 from kvmha.core.salt_commands import salt_call
@@ -213,12 +213,12 @@ def is_refusal(error: Exception) -> bool:
     return isinstance(error.__context__, (InvalidInput, Refused))
 
 
-@once_per_look
+@cached_query
 def _allowed(pillar: Mapping[str, Any]) -> dict[str, str]:
     return allowance(pillar).to_dict()
 
 
-@once_per_look
+@cached_query
 def _refuse_foreign(
     spec: Mapping[str, Any], pillar: Mapping[str, Any], opts: Mapping[str, Any]
 ) -> frozenset[str] | None:

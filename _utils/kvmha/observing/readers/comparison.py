@@ -10,7 +10,7 @@ from kvmha.observing.readers.look import Look
 from kvmha.stack import handlers
 from kvmha.stack.handlers import StepContext
 from kvmha.stack.stages.node_steps import with_drift
-from kvmha.stack.stages.steps import Kind, Step
+from kvmha.stack.stages.steps import Kind, NodeStep
 
 
 def comparison(look: Look, crm: Crm | Unknown) -> Comparison:
@@ -32,7 +32,7 @@ def comparison(look: Look, crm: Crm | Unknown) -> Comparison:
     return Comparison(drift, errors)
 
 
-def _plan(step: Step, context: StepContext) -> Plan:
+def _plan(step: NodeStep, context: StepContext) -> Plan:
     if step.kind is Kind.CIB:  # drift needs no simulation of each node's loss
         return handlers.cib.Cib(context, losses=False).plan()
     return step.handler(context).plan() if step.handler else Plan()

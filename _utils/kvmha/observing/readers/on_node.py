@@ -9,7 +9,7 @@ from importlib import import_module
 from typing import Any
 
 from kvmha.core.in_parallel import at_once
-from kvmha.core.memo import one_look
+from kvmha.core.memo import query_cache
 from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode
@@ -51,14 +51,14 @@ def observe(
     later = [aspect for aspect in _LATER if aspect in aspects]
     together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}
     # Each thread has its own memory, so that the table of mounts is not read for every VM.
-    readers = {it.value: partial(one_look()(_reader(it)), look) for it in together}
+    readers = {it.value: partial(query_cache()(_reader(it)), look) for it in together}
     if settle:
         basic.await_transitions(look, settle)
     facts = {Aspect.MINION: _read(Aspect.MINION, look)} if Aspect.MINION in aspects else {}
     results, errors = at_once(readers, look.seconds + 1.5, IF_LATE)  # ``Look.parts`` ends first
     facts |= {Aspect(name): it for name, it in results.items()}
     facts |= {Aspect(name): Unknown(reason) for name, reason in errors.items()}
-    with one_look():
+    with query_cache():
         facts |= {aspect: _read(aspect, look, facts[Aspect.CRM]) for aspect in later}
     return ObservedNode.of(node.node, facts)
 

@@ -15,7 +15,7 @@ from kvmha.jobs.job import Job
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.acceptance import checks
 from kvmha.operations.acceptance.checks import Found, Trial
-from kvmha.operations.acceptance.record import PASSED, Record
+from kvmha.operations.acceptance.record import PASSED, AcceptanceRecord
 from kvmha.operations.drills import scenarios
 from kvmha.stack.pillar.acceptance_vm import NAME, home
 
@@ -59,7 +59,7 @@ def agenda(job: Job, trial: Trial, allowed: Allowance) -> list[Check]:
     ]
 
 
-def is_due(check: Check, record: Record) -> bool:
+def is_due(check: Check, record: AcceptanceRecord) -> bool:
     """Return True unless ``check`` is skipped, or has passed in an earlier run of this test."""
     earlier = record.result(check.name)
     has_passed = earlier and earlier.verdict == PASSED and check.name not in (PLAN, VM, CLEAN_UP)

@@ -10,7 +10,7 @@ from typing import Any
 from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.views.support import anonymized, names_of
-from kvmha.operations.acceptance.record import Audit, Record, Result
+from kvmha.operations.acceptance.record import AcceptanceRecord, Audit, Result
 from kvmha.stack.pillar.acceptance_vm import NAME
 from kvmha.stack.pillar.document import texts_in
 
@@ -44,7 +44,7 @@ class Disguise:
         text = " ".join([*values, *names, *others]).lower()
         return cls(names | {NAME: NAME}, frozenset(re.findall(r"[a-z]+|\d{3,}", text)))
 
-    def record(self, record: Record) -> Record:
+    def record(self, record: AcceptanceRecord) -> AcceptanceRecord:
         """Return ``record`` with all that a page shows disguised."""
         return replace(
             record,

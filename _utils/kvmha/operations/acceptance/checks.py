@@ -21,7 +21,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.operations.acceptance import on_node
-from kvmha.operations.acceptance.record import FILE, Record
+from kvmha.operations.acceptance.record import FILE, AcceptanceRecord
 from kvmha.operations.deployment import failover_test, planner
 from kvmha.operations.drills import on_master as drills
 from kvmha.operations.drills import scenarios
@@ -58,7 +58,7 @@ class Trial:
 
     master: Master
     cluster: ClusterSpec
-    record: Record
+    record: AcceptanceRecord
 
     def note(self, **changes: Any) -> None:
         """Change the record, also on the disk."""
@@ -245,7 +245,7 @@ def _await_guest(trial: Trial) -> None:
     master.wait(missing, timeout=trial.cluster.deadlines.heartbeat / 1000, interval=2)
 
 
-def recover(trial: Trial, earlier: Record | None) -> None:
+def recover(trial: Trial, earlier: AcceptanceRecord | None) -> None:
     """Undo what the ``earlier`` run has left. A host that it has fenced gets the time to return."""
     was_killed = bool(earlier and not earlier.is_finished)
     _end_maintenance(trial)

@@ -19,14 +19,22 @@ from kvmha.core.values import utc
 from kvmha.jobs import attendant, lock
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.nodes import Nodes
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.views.support import version_rows
 from kvmha.operations.acceptance import checks, on_node, page
 from kvmha.operations.acceptance.agenda import CLEAN_UP, Check, agenda, is_due
 from kvmha.operations.acceptance.anonymous import Disguise
 from kvmha.operations.acceptance.checks import TITLE, Found, Trial
-from kvmha.operations.acceptance.record import FAILED, FILE, PASSED, SKIPPED, Audit, Record, Result
+from kvmha.operations.acceptance.record import (
+    FAILED,
+    FILE,
+    PASSED,
+    SKIPPED,
+    AcceptanceRecord,
+    Audit,
+    Result,
+)
 from kvmha.stack.pillar.acceptance_vm import NAME, is_listed
 from kvmha.stack.pillar.document import secrets_of, texts_in
 
@@ -59,7 +67,7 @@ def apply(
 
 def _work(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[str, Any]) -> Work:
     """Return the whole test as one step, which fills ``answer``."""
-    earlier = job.master.record(job.cluster, FILE, Record)
+    earlier = job.master.record(job.cluster, FILE, AcceptanceRecord)
     trial = Trial(job.master, job.cluster, _record(job, earlier, again=again))
     left = _left(job, trial.record)
     if test and not left and (problems := checks.plan_problems(trial.plain())):
@@ -76,17 +84,17 @@ def _work(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[st
         return Plan()
 
     return Work(
-        [Step(replace(todo, impact=tuple(dict.fromkeys(todo.impact))), act)],
+        [JobStep(replace(todo, impact=tuple(dict.fromkeys(todo.impact))), act)],
         confirm=job.cluster.cluster.name,
         effect=f"runs the acceptance test{', which fences hosts' if is_fencing else ''}",
         notes=[_why_not(it, trial.record) for it in listed if it not in due],
     )
 
 
-def _record(job: Job, earlier: Record | None, *, again: bool) -> Record:
+def _record(job: Job, earlier: AcceptanceRecord | None, *, again: bool) -> AcceptanceRecord:
     """Return the record to continue, or a new one that inherits what is left to undo."""
     now = job.master.world.now()
-    new = Record(job.cluster.cluster.name, job.pillar, kvmha.__version__, now)
+    new = AcceptanceRecord(job.cluster.cluster.name, job.pillar, kvmha.__version__, now)
     if not earlier:
         return new
     if job.snapshot.reason_of(earlier.maintenance, needs_quorum=False) != checks.REASON:
@@ -103,7 +111,7 @@ def _record(job: Job, earlier: Record | None, *, again: bool) -> Record:
     )
 
 
-def _left(job: Job, record: Record) -> Plan:
+def _left(job: Job, record: AcceptanceRecord) -> Plan:
     """Return the removal of all that an earlier run has left."""
     texts = []
     if record.maintenance:
@@ -116,7 +124,7 @@ def _left(job: Job, record: Record) -> Plan:
     return Plan(tuple(Change(Action.RUN, "earlier test", None, text) for text in texts))
 
 
-def _why_not(check: Check, record: Record) -> str:
+def _why_not(check: Check, record: AcceptanceRecord) -> str:
     earlier = record.result(check.name)
     if earlier and earlier.verdict == PASSED:
         return f"{earlier.title}: passed at {utc(earlier.time)}; again=True repeats it"
@@ -126,7 +134,7 @@ def _why_not(check: Check, record: Record) -> str:
 
 
 def _perform(
-    job: Job, trial: Trial, listed: Sequence[Check], earlier: Record | None
+    job: Job, trial: Trial, listed: Sequence[Check], earlier: AcceptanceRecord | None
 ) -> dict[str, Any]:
     due = [it for it in listed if is_due(it, trial.record)]
     results = tuple(_at_start(it, trial.record, is_due=it in due) for it in listed)
@@ -155,7 +163,7 @@ def _perform(
     }
 
 
-def _at_start(check: Check, record: Record, *, is_due: bool) -> Result:
+def _at_start(check: Check, record: AcceptanceRecord, *, is_due: bool) -> Result:
     """A pass stays unless the check is repeated. A failure stays until the check has passed."""
     earlier = record.result(check.name)
     if earlier and (earlier.verdict == FAILED or (earlier.verdict == PASSED and not is_due)):
@@ -218,7 +226,7 @@ def _facts(nodes: Nodes, since: float) -> dict[str, Any]:
     }
 
 
-def _write_pages(job: Job, record: Record) -> dict[str, str]:
+def _write_pages(job: Job, record: AcceptanceRecord) -> dict[str, str]:
     """Write the page with names and the one without; return their paths."""
     master, snapshot = job.master, job.snapshot
     folder = Path(master.opts["cachedir"], "kvmha", "acceptance", job.cluster.cluster.first_name)

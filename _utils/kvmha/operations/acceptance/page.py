@@ -9,7 +9,14 @@ from kvmha.core import serialize
 from kvmha.core.printable import indented
 from kvmha.core.values import utc
 from kvmha.observing.views.page.template import HEAD, MACROS, filled
-from kvmha.operations.acceptance.record import FAILED, NOT_RUN, PASSED, SKIPPED, Record, Result
+from kvmha.operations.acceptance.record import (
+    FAILED,
+    NOT_RUN,
+    PASSED,
+    SKIPPED,
+    AcceptanceRecord,
+    Result,
+)
 
 _KINDS = {PASSED: "good", FAILED: "bad"}
 _PAGE = (
@@ -44,7 +51,7 @@ _PAGE = (
 )
 
 
-def summary(record: Record) -> str:
+def summary(record: AcceptanceRecord) -> str:
     """Return the verdict and the number of checks of each kind, in one sentence."""
     verdicts = (PASSED, FAILED, SKIPPED, NOT_RUN)
     counts = ", ".join(f"{count} {it}" for it in verdicts if (count := record.count(it)))
@@ -52,7 +59,7 @@ def summary(record: Record) -> str:
     return f"{record.verdict.capitalize()}{in_part}: {counts}."
 
 
-def html(record: Record) -> str:
+def html(record: AcceptanceRecord) -> str:
     """Return the page. It has no diagram, and so needs no drawsvg."""
     is_partial = record.verdict == PASSED and record.count(SKIPPED)
     denials = [(node, it) for node, audit in record.audits.items() for it in audit.denials]

@@ -51,7 +51,7 @@ class Audit:
 
 
 @immutable
-class Record:
+class AcceptanceRecord:
     """One test, with all the runs that continued it. ``pillar`` is the digest that it tested.
 
     ``maintenance`` is the host that the test has taken out of service, with the VMs that this

@@ -13,7 +13,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.health import earlier, latest, validate
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, is_permitted, run
+from kvmha.jobs.runner import JobStep, Work, is_permitted, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.model.cluster import ClusterSpec
@@ -70,7 +70,7 @@ def _work(job: Job, allow: AllowanceLike) -> Work:
         return _fail_over(job, todo)
 
     return Work(
-        [Step(todo, act)],
+        [JobStep(todo, act)],
         confirm=job.cluster.cluster.name,
         effect=f"means that {'; '.join(todo.impact)}",
         proceed=f"to do it: {failover_result.command(job.cluster)}",

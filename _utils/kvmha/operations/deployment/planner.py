@@ -51,7 +51,7 @@ from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.pillar import allowance
 from kvmha.stack.services.desired_restarts import node_of
 from kvmha.stack.stages.node_steps import MEMORY, RESTART
-from kvmha.stack.stages.steps import Kind, NodeSls, Step
+from kvmha.stack.stages.steps import Kind, NodeSls, NodeStep
 from kvmha.stack.vms.files.tasks.record import under_tasks
 
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
@@ -247,7 +247,7 @@ def _health(cluster: ClusterSpec, seen: Survey, nodes: Sequence[str]) -> Sequenc
 
 
 def _after_cluster_wide(
-    job: Job, listed: Sequence[Step], planned: Answers
+    job: Job, listed: Sequence[NodeStep], planned: Answers
 ) -> tuple[Answers, list[Problem]]:
     """Plan the cluster-wide changes; return each node's other changes, and the obstacles."""
     changes = list(cluster_wide.of_answers(planned))

@@ -17,7 +17,7 @@ from kvmha.operations.plans.survey import Answer, StepPlan, Survey
 from kvmha.operations.steps.stages import steps
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib.settings import is_stopped
-from kvmha.stack.stages.steps import Kind, Step
+from kvmha.stack.stages.steps import Kind, NodeStep
 
 _UNSEEN = StepPlan(later="the volumes and VMs on the shared storage; those that exist are kept")
 
@@ -52,7 +52,7 @@ def _without_guesses(cluster: ClusterSpec, answer: Answer) -> Answer:
     return replace(answer, plans={**answer.plans, **dict.fromkeys(guesses, _UNSEEN)})
 
 
-def _is_out_of_sight(step: Step) -> bool:
+def _is_out_of_sight(step: NodeStep) -> bool:
     is_on_volume = step.kind is Kind.FILESYSTEM and not step.disks
     return step.kind in (Kind.DOMAIN, Kind.VOLUME) or is_on_volume
 

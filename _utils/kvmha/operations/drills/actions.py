@@ -10,7 +10,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.drills import EVERYWHERE, NETWORK_LOSS, Step, selector
+from kvmha.model.drills import EVERYWHERE, NETWORK_LOSS, DrillStep, selector
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.quorum import Before, Cut, Graph, Outcome, Rules
@@ -74,7 +74,7 @@ class Standing:
     before: Before = field(default_factory=Before)
 
 
-def resolve(step: Step, spec: ClusterSpec, snapshot: Snapshot) -> Action:
+def resolve(step: DrillStep, spec: ClusterSpec, snapshot: Snapshot) -> Action:
     """Return what ``step`` does in the cluster as ``snapshot`` shows it.
 
     Raises KvmhaError where its node cannot be told: nobody is DC, the VM runs nowhere.
@@ -152,7 +152,7 @@ def outcomes(rules: Rules, standing: Standing) -> tuple[Outcome, ...]:
     return quorum.predict(rules, Graph(alive, standing.cuts), standing.before)
 
 
-def _cuts(step: Step, node: str, peers: tuple[str, ...], spec: ClusterSpec) -> tuple[Cut, ...]:
+def _cuts(step: DrillStep, node: str, peers: tuple[str, ...], spec: ClusterSpec) -> tuple[Cut, ...]:
     """Return the pairs that cannot talk any more; none where a link is left to them."""
     names = [member.name for member in spec.nodes]
     if step.fault == NETWORK_LOSS:

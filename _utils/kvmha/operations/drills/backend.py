@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from kvmha.core.errors import KvmhaError
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 
 NO_ANSWER = "no response"  # reported for a node that is silent
 
@@ -65,5 +65,5 @@ class Backend(Protocol):
     def say(self, text: str) -> None:
         """Tell whoever watches."""
 
-    def keep(self, record: Record) -> None:
+    def keep(self, record: DrillRecord) -> None:
         """Keep what is known so far; a record without an end is ``interrupted``."""

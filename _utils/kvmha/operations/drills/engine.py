@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
-from kvmha.model.drills import ARRAY_HANG, EVERYWHERE, Step
+from kvmha.model.drills import ARRAY_HANG, EVERYWHERE, DrillStep
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.operations.drills import actions, expectations, invariants, timing
@@ -19,7 +19,7 @@ from kvmha.operations.drills.actions import Action, Standing
 from kvmha.operations.drills.backend import Backend, NoAnswer
 from kvmha.operations.drills.expectations import Expectations, Setting
 from kvmha.operations.drills.outcome import outcome_text
-from kvmha.operations.drills.record import BROKEN, NOT_PREDICTED, Absence, Record, StepRecord
+from kvmha.operations.drills.record import BROKEN, NOT_PREDICTED, Absence, DrillRecord, StepRecord
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.quorum import Outcome
 
@@ -34,7 +34,7 @@ class _InvariantBroken(Exception):
 class Run:
     """One run of a drill. ``run`` returns its record; it heals whatever happens."""
 
-    def __init__(self, setting: Setting, backend: Backend, record: Record) -> None:
+    def __init__(self, setting: Setting, backend: Backend, record: DrillRecord) -> None:
         self.setting = setting
         self.backend = backend
         self.record = record
@@ -45,7 +45,7 @@ class Run:
         self._step_began = 0  # index of a snapshot
         self._began = backend.clock()
 
-    def run(self) -> Record:
+    def run(self) -> DrillRecord:
         """Run all steps, heal, and return the record; raise only what is a bug of ours.
 
         A broken invariant, an error of the backend and a signal (KeyboardInterrupt) end the steps
@@ -99,7 +99,7 @@ class Run:
 
     # --- steps -----------------------------------------------------------------------------
 
-    def _run_step(self, step: Step) -> None:
+    def _run_step(self, step: DrillStep) -> None:
         before = self._last_snapshot()
         action = actions.resolve(step, self.setting.spec, before) if step.fault else None
         healed = tuple(self._faults) if step.heal or step.leave else ()
@@ -137,7 +137,7 @@ class Run:
             self.backend.say(f"  {verdict[0]}: {'; '.join(verdict[1])}")
 
     def _apply(
-        self, step: Step, action: Action | None
+        self, step: DrillStep, action: Action | None
     ) -> tuple[Action | None, tuple[Outcome, ...]]:
         """Do what the step says; return that as it turned out, and what may follow."""
         rules = self.setting.rules
@@ -355,7 +355,7 @@ class Run:
 
     def _record_step(
         self,
-        step: Step,
+        step: DrillStep,
         action_text: str,
         began: float,
         predicted: tuple[Outcome, ...],

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.drills import ABORT_MIGRATION, ARRAY_FAULTS, NETWORK_LOSS, Drill, Step
+from kvmha.model.drills import ABORT_MIGRATION, ARRAY_FAULTS, NETWORK_LOSS, Drill, DrillStep
 from kvmha.observing.facts.aspects import Aspect, Host, Storage
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import BOTH
@@ -387,7 +387,7 @@ def where(setting: Setting, snapshot: Snapshot) -> dict[str, str]:
     return {name: BOTH.join(nodes) for name, nodes in {**hosts, **holders}.items() if nodes}
 
 
-def step_text(step: Step) -> str:
+def step_text(step: DrillStep) -> str:
     """Return what a step without a fault does."""
     if step.heal:
         return "remove all faults"

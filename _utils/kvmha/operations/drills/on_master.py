@@ -28,7 +28,7 @@ from kvmha.observing.readers.on_node import observe
 from kvmha.operations.drills import actions, on_node, preflight, scenarios, store
 from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Setting
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.drills.salt_backend import OverSalt, for_all
 from kvmha.operations.vm.migration.moves import NO_LABEL, restarting_vms
 from kvmha.stack.migration.offers import Question
@@ -128,7 +128,7 @@ def run(
     }
 
 
-def _run(nodes: Nodes, setting: Setting) -> Record:
+def _run(nodes: Nodes, setting: Setting) -> DrillRecord:
     master = nodes.master
     record = _begun(master, setting.spec, setting.drill)
     folder = store.folder_of(master.opts["cachedir"])
@@ -157,7 +157,7 @@ def _poll(nodes: Nodes, drill: Drill, *, disks_hang: bool = False) -> Snapshot:
     return replace(gather.snapshot_of(nodes, answers), time=began)
 
 
-def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> Record:
+def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> DrillRecord:
     now = datetime.now(timezone.utc)
     derived = timeouts.derive(cluster)
     settings = {
@@ -169,7 +169,7 @@ def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> Record:
         "fencing": drill.fencing,
         "no-quorum-policy": Setting.from_drill(cluster, drill).rules.policy,
     }
-    return Record(
+    return DrillRecord(
         id=f"{drill.name}-{now:%Y%m%dT%H%M%SZ}",
         scenario=drill.name,
         proves=drill.proves,

@@ -10,7 +10,7 @@ from kvmha.core.names import confirms
 from kvmha.core.plan import Action as ChangeAction
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.drills import ARRAY_FAULTS, NETWORK_LOSS, Step
+from kvmha.model.drills import ARRAY_FAULTS, NETWORK_LOSS, DrillStep
 from kvmha.observing.facts.aspects import Aspect, Comparison, Crm, Membership, SbdDisks, Settings
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.settings import unsafe
@@ -32,7 +32,7 @@ FENCING_OFF = (
 class Planned:
     """A step as it would be done now: what, on whom, what may follow."""
 
-    step: Step
+    step: DrillStep
     action: Action | None
     outcomes: tuple[Outcome, ...]
 

@@ -63,7 +63,7 @@ class Absence:
 
 
 @immutable
-class Record:
+class DrillRecord:
     """One drill. ``began`` is an ISO 8601 time in UTC; ``id`` is ``SCENARIO-BEGAN``, file-safe.
 
     ``watched`` are all looks in between, as samples whose ``time`` counts from the beginning;

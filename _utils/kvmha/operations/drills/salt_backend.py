@@ -12,7 +12,7 @@ from kvmha.model.drills import ARRAY_RETURN
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.drills import on_node, orders
 from kvmha.operations.drills.backend import NO_ANSWER, NoAnswer
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.stack.node_calls import NodeContext
 
 _JOINING = 180.0  # seconds from the end of faults until fencing: nodes have to have joined
@@ -38,7 +38,7 @@ class OverSalt:
     clock: Callable[[], float]
     pause: Callable[[float], None]
     say: Callable[[str], None]
-    keep: Callable[[Record], None]
+    keep: Callable[[DrillRecord], None]
     _moved: set[str] = field(default_factory=set)
     _suspended: bool = False
     _silent: Collection[str] = ()

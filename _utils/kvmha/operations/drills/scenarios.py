@@ -6,26 +6,35 @@ from collections.abc import Callable
 
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.drills import ABORT_MIGRATION, ARRAY_HANG, ARRAY_RETURN, NETWORK_LOSS, Drill, Step
+from kvmha.model.drills import (
+    ABORT_MIGRATION,
+    ARRAY_HANG,
+    ARRAY_RETURN,
+    NETWORK_LOSS,
+    Drill,
+    DrillStep,
+)
 
-_BASELINE = Step(name="baseline")
-_HEAL = Step(name="heal", heal=True)
+_BASELINE = DrillStep(name="baseline")
+_HEAL = DrillStep(name="heal", heal=True)
 
 
-def _single_fault(name: str, proves: str, step: Step, *, needs: tuple[str, ...] = ()) -> Drill:
+def _single_fault(name: str, proves: str, step: DrillStep, *, needs: tuple[str, ...] = ()) -> Drill:
     """Return the scenario of one fault: a look, the fault, the healing."""
     return Drill(name=name, proves=proves, steps=(_BASELINE, step, _HEAL), needs=needs)
 
 
 def _kill(daemon: str, proves: str, *, needs: tuple[str, ...] = ()) -> Drill:
-    step = Step(name=f"kill {daemon}", fault="kill", node="host-of:1", arguments={"daemon": daemon})
+    step = DrillStep(
+        name=f"kill {daemon}", fault="kill", node="host-of:1", arguments={"daemon": daemon}
+    )
     return _single_fault(f"kill_{daemon}", proves, step, needs=("vm", *needs))
 
 
 _CUTS = (
-    Step(name="cut 1 from 3", fault="cut", node="1", peers=("3",)),
-    Step(name="cut 1 from 2 also", fault="cut", node="1", peers=("2",)),
-    Step(name="cut 2 from 3 also", fault="cut", node="2", peers=("3",)),
+    DrillStep(name="cut 1 from 3", fault="cut", node="1", peers=("3",)),
+    DrillStep(name="cut 1 from 2 also", fault="cut", node="1", peers=("2",)),
+    DrillStep(name="cut 2 from 3 also", fault="cut", node="2", peers=("3",)),
 )
 
 SHIPPED: tuple[Drill, ...] = (
@@ -45,43 +54,43 @@ SHIPPED: tuple[Drill, ...] = (
     _single_fault(
         "isolate",
         "An isolated host is fenced, and its VMs restart elsewhere.",
-        Step(name="isolate a host", fault="isolate", node="host-of:1"),
+        DrillStep(name="isolate a host", fault="isolate", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "lose_link",
         "Losing one of two links affects neither membership nor VMs.",
-        Step(name="lose link 0", fault="link_down", node="1", links=(0,)),
+        DrillStep(name="lose link 0", fault="link_down", node="1", links=(0,)),
         needs=("links",),
     ),
     _single_fault(
         "lose_network",
         "When the network returns to all hosts, none is reset twice, and all VMs run in time.",
-        Step(name="lose the network", fault=NETWORK_LOSS),
+        DrillStep(name="lose the network", fault=NETWORK_LOSS),
         needs=("vm",),
     ),
     _single_fault(
         "lose_sbd_disk",
         "A host that loses its SBD disks stays up while the cluster has quorum.",
-        Step(name="lose SBD's disks", fault="sbd_disk_loss", node="not dc"),
+        DrillStep(name="lose SBD's disks", fault="sbd_disk_loss", node="not dc"),
         needs=("sbd",),
     ),
     _single_fault(
         "lose_san",
         "The VMs of a host whose storage fails restart elsewhere in time.",
-        Step(name="lose the SAN", fault="san_loss", node="host-of:1"),
+        DrillStep(name="lose the SAN", fault="san_loss", node="host-of:1"),
         needs=("san", "vm"),
     ),
     _single_fault(
         "hang_san",
         "The VMs of a host whose storage hangs restart elsewhere in time.",
-        Step(name="let the SAN hang", fault="san_hang", node="host-of:1"),
+        DrillStep(name="let the SAN hang", fault="san_hang", node="host-of:1"),
         needs=("san", "vm"),
     ),
     _single_fault(
         "lose_array",
         "When storage hangs on all hosts, no host is fenced, and the guests go on afterwards.",
-        Step(name="let the array hang", fault=ARRAY_HANG),
+        DrillStep(name="let the array hang", fault=ARRAY_HANG),
         needs=("san", "vm"),
     ),
     Drill(
@@ -89,8 +98,8 @@ SHIPPED: tuple[Drill, ...] = (
         proves="When storage returns to one host before the others, no host is fenced.",
         steps=(
             _BASELINE,
-            Step(name="let the array hang", fault=ARRAY_HANG, wait=60_000),
-            Step(name="return it to one host", fault=ARRAY_RETURN, node="1"),
+            DrillStep(name="let the array hang", fault=ARRAY_HANG, wait=60_000),
+            DrillStep(name="return it to one host", fault=ARRAY_RETURN, node="1"),
             _HEAL,
         ),
         needs=("san", "vm"),
@@ -98,7 +107,7 @@ SHIPPED: tuple[Drill, ...] = (
     _single_fault(
         "lose_vm_disk",
         "A VM whose LUN or volume group fails on its host restarts elsewhere in time.",
-        Step(name="lose a VM's disk", fault="vm_disk_loss", node="host-of:block",
+        DrillStep(name="lose a VM's disk", fault="vm_disk_loss", node="host-of:block",
              arguments={"vm": "block"}),
         needs=("block",),
     ),
@@ -112,43 +121,43 @@ SHIPPED: tuple[Drill, ...] = (
     _single_fault(
         "freeze",
         "A frozen host is fenced before its VMs start elsewhere.",
-        Step(name="freeze a host", fault="freeze", node="host-of:1",
+        DrillStep(name="freeze a host", fault="freeze", node="host-of:1",
              arguments={"seconds": 600}),
         needs=("vm",),
     ),
     _single_fault(
         "power_off",
         "The VMs of a host that loses power restart elsewhere.",
-        Step(name="power a host off", fault="power_off", node="host-of:1"),
+        DrillStep(name="power a host off", fault="power_off", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "crash_dc",
         "The cluster elects a new DC when the current one crashes.",
-        Step(name="crash the DC", fault="crash", node="dc"),
+        DrillStep(name="crash the DC", fault="crash", node="dc"),
     ),
     _single_fault(
         "fill_filesystem",
         "A full filesystem affects neither membership nor VMs.",
-        Step(name="fill the filesystem", fault="fill", node="host-of:1"),
+        DrillStep(name="fill the filesystem", fault="fill", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "clock_jump",
         "A clock jump of one hour affects neither membership nor VMs.",
-        Step(name="set a clock back an hour", fault="clock_jump", node="not dc",
+        DrillStep(name="set a clock back an hour", fault="clock_jump", node="not dc",
              arguments={"seconds": -3600}),
     ),
     _single_fault(
         "restart_libvirtd",
         "Restarting libvirtd, as an update does, does not affect VMs.",
-        Step(name="restart libvirtd", fault="restart", node="host-of:1"),
+        DrillStep(name="restart libvirtd", fault="restart", node="host-of:1"),
         needs=("vm",),
     ),
     _single_fault(
         "kill_guest",
         "A VM whose process dies is restarted.",
-        Step(name="kill a guest", fault="kill_guest", node="host-of:1", arguments={"vm": "1"}),
+        DrillStep(name="kill a guest", fault="kill_guest", node="host-of:1", arguments={"vm": "1"}),
         needs=("vm",),
     ),
     Drill(
@@ -158,8 +167,8 @@ SHIPPED: tuple[Drill, ...] = (
             _BASELINE,
             # Not from one peer alone: while corosync forms its membership again and again,
             # Pacemaker may stop answering SBD, which then resets the node.
-            Step(name="cut 1 from 2 and 3", fault="cut", node="1", peers=("2", "3")),
-            Step(name="the master is gone", leave=True),
+            DrillStep(name="cut 1 from 2 and 3", fault="cut", node="1", peers=("2", "3")),
+            DrillStep(name="the master is gone", leave=True),
         ),
         fencing="off",
         nodes=3,
@@ -170,7 +179,7 @@ SHIPPED: tuple[Drill, ...] = (
         steps=(
             _BASELINE,
             *(
-                Step(name=f"move {number}", fault="migrate", node="not host-of:migrating",
+                DrillStep(name=f"move {number}", fault="migrate", node="not host-of:migrating",
                      arguments={"vm": "migrating"})
                 for number in (1, 2, 3)
             ),
@@ -181,7 +190,7 @@ SHIPPED: tuple[Drill, ...] = (
     _single_fault(
         "abort_migration",
         "A VM whose live migration fails keeps running, and is protected again within a minute.",
-        Step(name="abort a migration", fault=ABORT_MIGRATION, node="host-of:migrating",
+        DrillStep(name="abort a migration", fault=ABORT_MIGRATION, node="host-of:migrating",
              arguments={"vm": "migrating"}),
         needs=("vm", "migration"),
     ),

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError, of_system
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 
 
 def folder_of(cachedir: str) -> Path:
@@ -14,7 +14,7 @@ def folder_of(cachedir: str) -> Path:
     return Path(cachedir) / "kvmha" / "drills"
 
 
-def write(folder: Path, record: Record) -> None:
+def write(folder: Path, record: DrillRecord) -> None:
     """Write ``record`` durably, for root alone, in place of what was known before."""
     path = folder / f"{record.id}.json"
     files.write(path, records.text_of(record), mode=0o600)
@@ -26,7 +26,7 @@ def known(folder: Path) -> list[str]:
     return [stem for _, stem in sorted(files)]
 
 
-def read(folder: Path, drill: str = "") -> Record:
+def read(folder: Path, drill: str = "") -> DrillRecord:
     """Return the record of ``drill``, of the newest when none is named.
 
     Raises KvmhaError when there is no such record, or it cannot be read.
@@ -41,6 +41,6 @@ def read(folder: Path, drill: str = "") -> Record:
         )
     path = folder / f"{drill or ids[-1]}.json"
     try:
-        return records.parse(Record, path.read_text("utf-8", errors="replace"), path)
+        return records.parse(DrillRecord, path.read_text("utf-8", errors="replace"), path)
     except OSError as error:
         raise of_system(error) from None

@@ -14,7 +14,7 @@ from kvmha.model.drills import (
     ARRAY_RETURN,
     NETWORK_LOSS,
     Drill,
-    Step,
+    DrillStep,
 )
 from kvmha.model.vms import Vm
 from kvmha.observing.facts import timeline
@@ -83,7 +83,7 @@ class Timing:
         """Return the seconds from the loss of a disk until its VMs must run elsewhere."""
         return action.wait or self.storage_failover
 
-    def limit(self, step: Step, action: Action | None, healed: Sequence[Action] = ()) -> float:
+    def limit(self, step: DrillStep, action: Action | None, healed: Sequence[Action] = ()) -> float:
         """Return the seconds within which the cluster has to stand after ``step``."""
         patience, wait = self.patience(action, healed), (step.wait or 0) / 1000
         if action is None:

@@ -17,7 +17,7 @@ from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.plans.survey import Answers
 from kvmha.stack.host.desired_runtime import UPKEEP
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.stages.steps import Kind, Step
+from kvmha.stack.stages.steps import Kind, NodeStep
 
 KEY = "corosync:authkey"
 CLUSTER = "cluster"  # the owner of the changes that only the leader makes
@@ -165,7 +165,7 @@ def chosen(answers: Answers) -> str:
     return max(able, key=lambda node: answers[node].node.is_quorate, default="")
 
 
-def parts(steps: Sequence[Step], answers: Answers) -> dict[str, Part]:
+def parts(steps: Sequence[NodeStep], answers: Answers) -> dict[str, Part]:
     """Return the nodes' plans of ``steps``, by ID."""
     able = chosen(answers)
     return {
@@ -182,7 +182,7 @@ def parts(steps: Sequence[Step], answers: Answers) -> dict[str, Part]:
 
 
 def in_order(
-    spec: ClusterSpec, steps: Sequence[Step], listed: Mapping[str, Part]
+    spec: ClusterSpec, steps: Sequence[NodeStep], listed: Mapping[str, Part]
 ) -> dict[str, Part]:
     """Return the plans of ``steps``, each change of Pacemaker's where it is made.
 
@@ -198,7 +198,7 @@ def in_order(
     return ordered
 
 
-def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
+def unplanned(steps: Sequence[NodeStep], answers: Answers) -> Iterator[Problem]:
     """Yield a problem for each step without a plan, with the code REFUSED, LATER or VM_BROKEN.
 
     It is LATER if an earlier step has changes on that node, which may remove the cause. A refusal
@@ -220,7 +220,7 @@ def unplanned(steps: Sequence[Step], answers: Answers) -> Iterator[Problem]:
                 yield Problem(node, own.error, code=REFUSED if own.is_refused else code)
 
 
-def unplanned_vms(steps: Sequence[Step], answers: Answers) -> set[str]:
+def unplanned_vms(steps: Sequence[NodeStep], answers: Answers) -> set[str]:
     """Return the VMs whose disks or domain XML could not be planned."""
     return {
         step.arguments["vm"]

@@ -14,7 +14,7 @@ from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.operations.plans.survey import Answers, StepPlan
 from kvmha.stack.corosync.diff import diff
 from kvmha.stack.corosync.format_conf import Section, flatten
-from kvmha.stack.stages.steps import Kind, Step, before_start
+from kvmha.stack.stages.steps import Kind, NodeStep, before_start
 
 JOURNALS = ":journals"
 PROTOCOL = "dlm:protocol"
@@ -64,7 +64,7 @@ def disks(plan: Mapping[str, Any]) -> set[str]:
     return {at.name for at in addresses if at.key in ("header", "cluster")}
 
 
-def remaining(steps: Sequence[Step], answers: Answers, todo: Plan) -> Answers:
+def remaining(steps: Sequence[NodeStep], answers: Answers, todo: Plan) -> Answers:
     """Return the nodes' plans as they are once ``todo`` is done.
 
     Settings that are written while the cluster is stopped disrupt nothing, and need no restart.

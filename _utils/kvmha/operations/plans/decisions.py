@@ -13,7 +13,7 @@ if TYPE_CHECKING:  # many commands load this file, and few need these
     from kvmha.jobs.run_record import Run
     from kvmha.operations.plans.cluster_plan import ClusterPlan
     from kvmha.operations.plans.due_steps import Due
-    from kvmha.stack.stages.steps import Step
+    from kvmha.stack.stages.steps import NodeStep
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
@@ -47,7 +47,7 @@ class Deployment:
     moves: Sequence[Move] = ()
     held: Sequence[str] | None = None  # why some moves are left out; None until they are checked
     targets: Mapping[str, str] | None = None  # if a move is left out: see ``staying``
-    expected: Sequence[tuple[Step, str, Plan]] = ()  # with the node that planned the changes
+    expected: Sequence[tuple[NodeStep, str, Plan]] = ()  # with the node that planned the changes
     unreported: set[str] = field(default_factory=set)  # addresses that no node has changed yet
     copies: Mapping[str, str] = field(default_factory=dict)  # VM with disks to copy -> its node
     installations: dict[str, str] = field(default_factory=dict)  # deferred and due -> its node

@@ -13,7 +13,7 @@ from kvmha.core.serialize import from_dict
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.stack.fencing.desired_disk_change import SbdSetup
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import NodeStep
 
 
 @immutable
@@ -46,7 +46,7 @@ class Answer(HostFacts):
     kept: tuple[str, ...] = ()
     sbd_setup: SbdSetup | None = None
 
-    def of(self, step: Step) -> StepPlan:
+    def of(self, step: NodeStep) -> StepPlan:
         """Return the plan of ``step``."""
         return self.plans.get(step.id, _NOTHING)
 
@@ -81,7 +81,7 @@ class Survey:
         ]
 
 
-def answer_of(steps: Sequence[Step], report: Mapping[str, Any]) -> Answer:
+def answer_of(steps: Sequence[NodeStep], report: Mapping[str, Any]) -> Answer:
     """Return a node's own ``report``, which has the plain results of Salt's functions, typed."""
     pairs = zip(steps, report["plans"], strict=True)
     return from_dict(

@@ -11,7 +11,7 @@ from kvmha.operations.plans.cluster_plan import Part
 from kvmha.operations.plans.due_steps import Due
 from kvmha.operations.steps.stages import MasterStep, Stage, stages
 from kvmha.stack.stages.node_steps import RECORD
-from kvmha.stack.stages.steps import Cause, Kind, NodeSls, Step, Trigger
+from kvmha.stack.stages.steps import Cause, Kind, NodeSls, NodeStep, Trigger
 
 
 def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:
@@ -59,11 +59,11 @@ def due(
     causes: set[Trigger] = {
         stage.name for stage, step in changed if not _sets_properties(parts[step.id])
     }
-    causes |= {_cause(step, running) for step in changing if isinstance(step, Step)}
+    causes |= {_cause(step, running) for step in changing if isinstance(step, NodeStep)}
     if any(plan.impact for part in parts.values() for plan in part.plans.values()):
         causes.add(Cause.IMPACT)
 
-    def nodes_of(step: Step) -> list[str]:
+    def nodes_of(step: NodeStep) -> list[str]:
         pending = parts[step.id].pending if step.id in parts else []
         is_caused = not causes.isdisjoint(step.due_with)
         if step.is_once:
@@ -98,7 +98,7 @@ def due(
 
 
 def _settled(
-    table: Sequence[Stage], running: Collection[str], changing: Sequence[Step | MasterStep]
+    table: Sequence[Stage], running: Collection[str], changing: Sequence[NodeStep | MasterStep]
 ) -> frozenset[str]:
     """Return the steps that a change of VMs alone cannot affect: earlier ones, and other VMs'."""
     others = {step.id for stage in table if stage.name != "vms" for step in _steps(stage)}
@@ -108,12 +108,12 @@ def _settled(
         step.id
         for stage in table
         for step in _steps(stage)
-        if isinstance(step, Step) and step.kind in (Kind.DOMAIN, Kind.DISKS, Kind.LIVE)
+        if isinstance(step, NodeStep) and step.kind in (Kind.DOMAIN, Kind.DISKS, Kind.LIVE)
     )
     return frozenset({*others, *of_vms}.difference(running))
 
 
-def _steps(stage: Stage) -> list[Step | MasterStep]:
+def _steps(stage: Stage) -> list[NodeStep | MasterStep]:
     used = (row for row in stage.rows if row.is_used)
     return [step for row in used for step in (row.steps if isinstance(row, NodeSls) else (row,))]
 
@@ -123,7 +123,7 @@ def _sets_properties(part: Part) -> bool:
     return all(change.address.startswith("cib:property/") for change in changes)
 
 
-def _cause(step: Step, running: Collection[str]) -> Trigger:
+def _cause(step: NodeStep, running: Collection[str]) -> Trigger:
     """Return the trigger by which ``due_with`` refers to a step that has changes."""
     if step.kind is Kind.DOMAIN:
         return Cause.RUNNING_VM if step.arguments["vm"] in running else Cause.STOPPED_VM

@@ -11,7 +11,7 @@ from kvmha import __version__
 from kvmha.core import files, fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import once_per_look, one_look
+from kvmha.core.memo import cached_query, query_cache
 from kvmha.core.names import vm_resource
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
@@ -40,7 +40,7 @@ from kvmha.stack.node_calls import Minion, NodeContext, at_work, looks
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import own_document, with_locking
 from kvmha.stack.stages.node_steps import HAS_KEY
-from kvmha.stack.stages.steps import Kind, Step
+from kvmha.stack.stages.steps import Kind, NodeStep
 from kvmha.stack.storage import platform as storage_platform
 from kvmha.stack.storage.growth import layers as growth_layers
 from kvmha.stack.storage.multipath import paths
@@ -76,7 +76,7 @@ def report(
     pillar = cast(MutableMapping[str, Any], minion.pillar)
     if only is None or HAS_KEY in only:  # a run that changes only VMs adds no keys to the pillar
         renew(minion.opts, pillar, lambda: minion.salt["saltutil.refresh_pillar"](wait=True))
-    with one_look():
+    with query_cache():
         document = own_document(pillar, spec)
         document = with_locking(document, locking) if locking else document
         cluster = housed(load_own(pillar, document))
@@ -234,7 +234,7 @@ class StepPlanner:
     frozen: Collection[str]
     gains: Mapping[str, int] = field(default_factory=dict)  # of filesystems that grow first
 
-    def plan(self, step: Step) -> dict[str, Any]:
+    def plan(self, step: NodeStep) -> dict[str, Any]:
         """Return the plan of ``step``, or why there is none: ``later`` or ``error``."""
         missing = {disk for disk in step.disks if disk in self.gone}
         missing.update(self.frozen if step.reads_storage else ())
@@ -264,6 +264,6 @@ class StepPlanner:
             return planned | {"error": f"the Salt master has no {lacking}", "is_refused": False}
         return planned
 
-    @once_per_look
+    @cached_query
     def _is_on_master(self, url: str) -> bool:
         return bool(self.context.minion.salt["cp.stat_file"](url))

@@ -12,7 +12,7 @@ from kvmha.operations.steps.stages import steps
 from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pillar import allowance
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import NodeStep
 
 
 @looks
@@ -40,7 +40,7 @@ def apply_step(here: NodeContext, step: str, expect: str, allow: Mapping[str, st
     return done
 
 
-def _find(here: NodeContext, step_id: str) -> tuple[Step, Handler]:
+def _find(here: NodeContext, step_id: str) -> tuple[NodeStep, Handler]:
     listed = steps(here.cluster)
     for step in listed:
         if step.id == step_id and step.handler:

@@ -11,7 +11,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.steps.stages import stages
 from kvmha.stack.resources import migration_time
 from kvmha.stack.stages import node_steps
-from kvmha.stack.stages.steps import Kind, NodeSls, Step
+from kvmha.stack.stages.steps import Kind, NodeSls, NodeStep
 
 High = dict[str, Any]  # ID -> state function -> arguments; also ``include`` and ``extend``
 
@@ -32,7 +32,7 @@ class Node:
     awaits_disks: bool = False
     due: Mapping[str, Sequence[str]] | None = None
 
-    def steps(self, row: NodeSls) -> list[Step]:
+    def steps(self, row: NodeSls) -> list[NodeStep]:
         """Return the steps of ``row`` that it runs."""
         return [
             step
@@ -88,7 +88,7 @@ def of_invalid_pillar(name: str) -> High:
     return {state: _state(node_steps.PACKAGES.state, {})}
 
 
-def _states(steps: Sequence[Step]) -> High:
+def _states(steps: Sequence[NodeStep]) -> High:
     known = {step.id: _requisite(step.state, step.id) for step in steps}
     return {
         step.id: _state(

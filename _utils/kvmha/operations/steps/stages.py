@@ -16,7 +16,7 @@ from kvmha.operations.plans.cluster_plan import Part
 from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.stages import node_steps
 from kvmha.stack.stages.node_steps import VMS_RUN
-from kvmha.stack.stages.steps import Cause, Kind, NodeSls, Step, Trigger
+from kvmha.stack.stages.steps import Cause, Kind, NodeSls, NodeStep, Trigger
 
 VALIDATED = "The cluster is validated"
 
@@ -72,7 +72,7 @@ class MasterStep:
     options: Mapping[str, Any] = field(default_factory=dict)
     _: KW_ONLY
     plan: Callable[[MasterPlanner], Part | None] | None = None
-    on_nodes: Step | None = None
+    on_nodes: NodeStep | None = None
     gate: str = ""
     due_with: tuple[Trigger, ...] = ()
     is_always: bool = False
@@ -120,9 +120,9 @@ def rows(spec: ClusterSpec) -> Iterator[NodeSls | MasterStep]:
     return (row for stage in stages(spec) for row in stage.rows if row.is_used)
 
 
-def steps(spec: ClusterSpec) -> tuple[Step, ...]:
+def steps(spec: ClusterSpec) -> tuple[NodeStep, ...]:
     """Return the steps that the nodes plan, in the order of their answer."""
-    listed: list[Step] = []
+    listed: list[NodeStep] = []
     for row in rows(spec):
         if isinstance(row, NodeSls):
             listed += row.steps
@@ -149,7 +149,7 @@ def _disks(here: StepContext) -> Handler:
 
 
 # The handlers of these two steps are operations, which ``node_steps`` cannot import.
-_FORMER_NODES = Step(
+_FORMER_NODES = NodeStep(
     "Former nodes are removed from Pacemaker and SBD",
     "kvmha_maintenance.nodes_forgotten",
     _former_nodes,
@@ -157,7 +157,7 @@ _FORMER_NODES = Step(
     needs=(node_steps.FENCING.id,),
 )
 # It runs on all nodes or none, since a VM may move between the plan and the step.
-_DISKS = Step(
+_DISKS = NodeStep(
     "Disks of running VMs are up to date",
     "libvirt_disk.current",
     _disks,

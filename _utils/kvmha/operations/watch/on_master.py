@@ -13,7 +13,7 @@ from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems import guests
 from kvmha.operations.drills import store
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.watch import changes, watch
 
 _SHOWN = (
@@ -57,7 +57,7 @@ def follow(
     return {"looks": looks}
 
 
-def _newest_record(master: Master) -> Record | None:
+def _newest_record(master: Master) -> DrillRecord | None:
     """Return the record of the newest drill; None when there is none that can be read."""
     try:
         return store.read(store.folder_of(master.opts["cachedir"]))

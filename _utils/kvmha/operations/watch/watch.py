@@ -15,7 +15,7 @@ from kvmha.observing.facts.aspects import Aspect, Hypervisor
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Event
 from kvmha.observing.problems import guests
-from kvmha.operations.drills.record import WRONG, Record
+from kvmha.operations.drills.record import WRONG, DrillRecord
 from kvmha.operations.watch import changes
 
 _LOG_LINES = 500
@@ -23,7 +23,7 @@ _CLOCK, _MOMENT = "%H:%M:%S", "%Y-%m-%dT%H:%M:%SZ"
 _ENDED = ("passed", "failed", "broken")
 
 Observe = Callable[[], Snapshot]
-Drill = Callable[[], "Record | None"]
+Drill = Callable[[], "DrillRecord | None"]
 
 
 class Watch:
@@ -36,7 +36,7 @@ class Watch:
     def __init__(self, vips: Mapping[str, str] | None = None, serial: Collection[str] = ()) -> None:
         self.vips, self.serial = dict(vips or {}), serial
         self.last: Snapshot | None = None
-        self.drill: Record | None = None
+        self.drill: DrillRecord | None = None
         self._last_step: tuple[str, int] | None = None
         self._beats: dict[str, tuple[int, float]] = {}
         self._unseen: dict[str, str] = {}
@@ -51,7 +51,7 @@ class Watch:
         self.last = now
         return events
 
-    def drilled(self, record: Record | None, time: float) -> list[Event]:
+    def drilled(self, record: DrillRecord | None, time: float) -> list[Event]:
         """Take the newest record of a drill; return its steps since the last time.
 
         Until it ends a record calls itself interrupted, so that what a crash leaves is right.

@@ -16,7 +16,7 @@ from typing import Any
 
 from kvmha.core import files, limits
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
@@ -77,7 +77,7 @@ def _read_unicode(path: Path, limit: limits.Limit) -> str | None:
         raise KvmhaError(reason, hint="save it as UTF-8") from None
 
 
-@once_per_look
+@cached_query
 def version(runner: Runner) -> int:
     """Return the major version of the corosync that is installed here; 0 where there is none."""
     done = runner.attempt(["corosync", "-v"])
@@ -169,7 +169,7 @@ def running(runner: Runner) -> format_conf.Section:
     return format_cmap.parse(_map(runner, *format_cmap.KEYS))
 
 
-@once_per_look
+@cached_query
 def _map(runner: Runner, *prefixes: str) -> str:
     done = runner.attempt(["corosync-cmapctl", *prefixes])
     return done.stdout if done and done.returncode == 0 else ""

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage_part import HasStorage
 from kvmha.model.vms import Vm
@@ -133,7 +133,7 @@ class _Disks:
         return min((other for other in chain(*near) if other.vm != source.vm), default=None)
 
 
-@once_per_look
+@cached_query
 def _disks(spec: ClusterSpec) -> _Disks:
     return _Disks(spec)
 

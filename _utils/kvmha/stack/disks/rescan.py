@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
@@ -66,7 +66,7 @@ def _too_small(spec: ClusterSpec) -> dict[str, int]:
     return {path: size for path, size in wanted.items() if _size(_folder(path)) < size}
 
 
-@once_per_look
+@cached_query
 def _offered(path: str) -> int:
     """Return the bytes of a LUN on its array; 0 if unknown. Only SCSI keeps an old size."""
     for device in filter(_is_usable, _paths(path)):

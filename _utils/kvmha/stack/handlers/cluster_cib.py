@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.host import kernel, platforms
@@ -21,7 +21,7 @@ from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 _Data = Mapping[str, Any]
 
 
-@once_per_look
+@cached_query
 def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) -> DesiredCib:
     """Return the CIB of ``cluster`` up to the stage ``part``."""
     agent = platforms.for_grains(grains).fencing_agent

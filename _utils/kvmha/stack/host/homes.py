@@ -13,7 +13,7 @@ from pathlib import Path
 
 from kvmha.core import files, limits
 from kvmha.core.in_parallel import at_once
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.stack.host import host
@@ -23,7 +23,7 @@ _ANY_CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="(/[^"]*\.x
 _LOOK_SECONDS = 2.0
 
 
-@once_per_look
+@cached_query
 def housed(spec: ClusterSpec) -> ClusterSpec:
     """Return ``spec`` with each VM where it is; ``moving_vms`` are the entries that differ."""
     shared = {item.mount: item.name for item in spec.storage.filesystems if item.is_shared}
@@ -61,7 +61,7 @@ def wanted(spec: ClusterSpec, vm: Vm) -> Vm:
     return next((entry for entry in spec.moving_vms if entry.name == vm.name), vm)
 
 
-@once_per_look
+@cached_query
 def configured(cib: str | None = None) -> dict[str, str]:
     """Return VM -> mount point by the text ``cib``; by default, by the CIB on this node's disk."""
     return {vm: mount for mount, vm in _CONFIG.findall(_saved_cib() if cib is None else cib)}

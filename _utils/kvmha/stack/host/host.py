@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from kvmha.core import files, limits, marked_block, secrets, values
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.plan import Change, Plan
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.host import format_fstab, format_hosts, format_sysconfig
@@ -76,7 +76,7 @@ def has_address(address: str) -> bool:
     return True
 
 
-@once_per_look
+@cached_query
 def mounts() -> dict[str, dict[str, str]]:
     """Return mount point -> ``device`` and ``type``."""
     return format_fstab.mounts(files.read("/proc/self/mounts") or "")

@@ -10,7 +10,7 @@ from typing import Any
 
 from kvmha.core import files, limits, secrets, xml_text
 from kvmha.core.errors import CommandFailed, KvmhaError, TimedOut
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.stack.agents.state import KEEP
@@ -44,7 +44,7 @@ def query(runner: Runner, cib_file: str | None = None) -> str | None:
         raise
 
 
-@once_per_look
+@cached_query
 def _live(runner: Runner) -> str:
     return runner.run(["cibadmin", "--query"]).stdout
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.secrets import REFERENCE, is_secret, without_secrets
 from kvmha.model.schema import extent
 from kvmha.model.schema.form_yaml import KEY, merge
@@ -56,7 +56,7 @@ class PillarDiffers(KvmhaError):
         )
 
 
-@once_per_look
+@cached_query
 def own_document(
     pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None
 ) -> Mapping[str, Any]:
@@ -82,7 +82,7 @@ def own_document(
     return document
 
 
-@once_per_look
+@cached_query
 def _as_own(data: Any) -> Mapping[str, Any]:
     """Each of Salt's modules has its own ``__pillar__``, but the same ``data`` in it."""
     extent.check(data)
@@ -130,7 +130,7 @@ def texts_in(data: Any) -> Iterator[str]:
             waiting += item.values() if isinstance(item, Mapping) else item
 
 
-@once_per_look
+@cached_query
 def secrets_of(pillar: Mapping[str, Any]) -> dict[str, str]:
     """Return the values of ``kvmha_secrets`` in ``pillar``, by NAME and by ``secret:NAME``."""
     named = {str(key): str(value) for key, value in (pillar.get("kvmha_secrets") or {}).items()}
@@ -146,7 +146,7 @@ def secret_of(pillar: Mapping[str, Any], reference: str) -> str:
     return secrets[name]
 
 
-@once_per_look
+@cached_query
 def with_passwords(document: Mapping[str, Any], pillar: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return ``document`` with the passwords for libvirt that it names ``secret:NAME``.
 
@@ -180,7 +180,7 @@ def _to_plain_data(data: Any) -> Any:
     return [_to_plain_data(item) for item in data] if isinstance(data, list) else data
 
 
-@once_per_look
+@cached_query
 def digest(document: Mapping[str, Any]) -> str:
     """Return a name for the content of ``document`` that tells nothing of the secrets in it.
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import ClusterPart
 from kvmha.model.reader import Reader, masked_problem, normalized, read_cluster
@@ -67,7 +67,7 @@ def load(data: Mapping[str, Any]) -> ClusterSpec:
     return _read(data).cluster()
 
 
-@once_per_look
+@cached_query
 def _read(data: Mapping[str, Any]) -> _Reading:
     if not isinstance(data, Mapping) or not data:
         raise InvalidInput("pillar kvmha", [_absent(data)])
@@ -86,7 +86,7 @@ def _read(data: Mapping[str, Any]) -> _Reading:
     return reading
 
 
-@once_per_look
+@cached_query
 def load_own(
     pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None, *, rules: bool = True
 ) -> ClusterSpec:

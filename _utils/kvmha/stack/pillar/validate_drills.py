@@ -12,7 +12,7 @@ from kvmha.model.drills import (
     ARRAY_RETURN,
     EVERYWHERE,
     NEEDED,
-    Step,
+    DrillStep,
     selector,
 )
 from kvmha.model.rule_helpers import known, repeated_in
@@ -91,7 +91,7 @@ def steps_name_nodes(spec: ClusterSpec) -> Iterator[Problem]:
                 )
 
 
-def _steps(spec: ClusterSpec) -> Iterator[tuple[str, Step]]:
+def _steps(spec: ClusterSpec) -> Iterator[tuple[str, DrillStep]]:
     for i, drill in enumerate(spec.drills):
         for j, step in enumerate(drill.steps):
             yield f"drills[{i}].steps[{j}]", step

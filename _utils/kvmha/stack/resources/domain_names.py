@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from kvmha.core import files, xml_text
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.names import vm_resource
 from kvmha.stack.resources.domains import PAGE, configs, file_name
 
@@ -45,7 +45,7 @@ def refuse_second(old: str, new: str) -> None:
             )
 
 
-@once_per_look
+@cached_query
 def _configs(cib: str) -> dict[str, str]:
     return configs(xml_text.parse(cib, "the CIB")) if "VirtualDomain" in cib else {}
 

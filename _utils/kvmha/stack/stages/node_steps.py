@@ -16,7 +16,7 @@ from kvmha.model.storage import Filesystem
 from kvmha.model.volumes import pool_volumes
 from kvmha.stack import handlers
 from kvmha.stack.handlers import Handler, StepContext
-from kvmha.stack.stages.steps import Cause, Kind, Step
+from kvmha.stack.stages.steps import Cause, Kind, NodeStep
 
 # IDs that other rows refer to.
 SERVICES = "The cluster runs on this node"
@@ -25,11 +25,11 @@ JOINED = "All nodes have joined the new cluster"  # only in a highstate
 LABELLED = "The filesystems are labelled for libvirt"
 VMS_RUN = "Pacemaker runs the virtual machines"
 
-_once = partial(Step, is_once=True)
-_on_storage = partial(Step, is_once=True, reads_storage=True)
+_once = partial(NodeStep, is_once=True)
+_on_storage = partial(NodeStep, is_once=True, reads_storage=True)
 
 
-def _cib(name: str, part: str, *needs: str) -> Step:
+def _cib(name: str, part: str, *needs: str) -> NodeStep:
     """Return the step that applies the CIB up to ``part``."""
     return _once(
         name,
@@ -42,21 +42,21 @@ def _cib(name: str, part: str, *needs: str) -> Step:
     )
 
 
-PACKAGES = Step(
+PACKAGES = NodeStep(
     "The cluster's packages are installed",
     "kvmha.packages_installed",
     lambda here: handlers.packages.Packages(here, available=True),
     affects_all=True,
 )
 RUNNING = (
-    Step(
+    NodeStep(
         SERVICES,
         "kvmha.services_running",
         lambda here: handlers.services.Services(here),
         kind=Kind.START,
         affects_all=True,
     ),
-    Step(
+    NodeStep(
         "corosync has loaded its configuration",
         "corosync.reloaded",
         lambda here: handlers.corosync.Reload(here),
@@ -65,20 +65,20 @@ RUNNING = (
     ),
 )
 # Each node plans it; the master's state applies it to one node at a time.
-RESTART = Step(
+RESTART = NodeStep(
     "Every node runs with its settings",
     "kvmha.restarted",
     lambda here: handlers.restart.Restart(here),
     kind=Kind.RESTART,
     drift="in use",
 )
-MEMORY = Step(
+MEMORY = NodeStep(
     "The memory for VMs is recorded",
     "kvmha_memory.recorded",
     lambda here: handlers.pacemaker_node.Memory(here),
 )
 FENCING = _cib("Pacemaker fences nodes that fail", "fencing")
-VOLUMES = Step(
+VOLUMES = NodeStep(
     "Active volumes are refreshed",
     "clvm.sizes_current",
     lambda here: handlers.lvm.ActiveVolumes(here),
@@ -87,13 +87,13 @@ VOLUMES = Step(
     reads_storage=True,
     due_with=(Kind.ACTIVE_VOLUMES, Kind.VOLUME),
 )
-RECORD = Step(
+RECORD = NodeStep(
     "The host's CPU models and machine types are recorded",
     "libvirt_domain.host_recorded",
     due_with=(Cause.STOPPED_VM,),
 )
 HARDWARE = (
-    Step(
+    NodeStep(
         LABELLED,
         "kvmha_selinux.labelled",
         lambda here: handlers.libvirt_host.Labels(here),
@@ -102,17 +102,17 @@ HARDWARE = (
     RECORD,
 )
 # Once more, when the public keys of all nodes are known.
-TRUST = Step(
+TRUST = NodeStep(
     "Migration keys are authorized", "libvirt_migration.ready", due_with=(Kind.MIGRATION_KEYS,)
 )
-LEASES = Step(
+LEASES = NodeStep(
     "The host's disk leases are in the lockspace",
     "virtlockd.leases_moved",
     lambda here: handlers.leases.HostLeases(here),
     reads_storage=True,
 )
 # It runs on all nodes or none, since a VM may move between the plan and the step.
-RUNNING_VMS = Step(
+RUNNING_VMS = NodeStep(
     "Running VMs have the changes that need no restart",
     "libvirt_domain.running_updated",
     lambda here: handlers.domain.RunningVms(here),
@@ -122,38 +122,38 @@ RUNNING_VMS = Step(
 )
 
 
-def with_drift(spec: ClusterSpec) -> list[Step]:
+def with_drift(spec: ClusterSpec) -> list[NodeStep]:
     """Return the steps that the status compares with the pillar, in the order of the table."""
     return [step for step in (*configured(spec), *RUNNING, RESTART, *vms(spec)) if step.drift]
 
 
-def configured(spec: ClusterSpec) -> Iterator[Step]:
+def configured(spec: ClusterSpec) -> Iterator[NodeStep]:
     """Yield the steps that configure a node before the cluster starts on it."""
-    yield Step(
+    yield NodeStep(
         "The hosts file lists all nodes",
         "kvmha.names_managed",
         lambda here: handlers.host.Names(here),
         drift="hosts",
     )
-    yield Step(
+    yield NodeStep(
         "Time servers are configured",
         "kvmha.time_managed",
         lambda here: handlers.host.TimeServers(here),
     )
-    yield Step(
+    yield NodeStep(
         "The firewall allows cluster traffic",
         "kvmha.firewall_managed",
         lambda here: handlers.host.Firewall(here),
         drift="firewall",
     )
     yield from _san(spec)
-    yield Step(
+    yield NodeStep(
         "corosync is configured",
         "corosync.managed",
         lambda here: handlers.corosync.Conf(here),
         drift="corosync",
     )
-    yield Step(HAS_KEY, "corosync.authkey_managed", lambda here: handlers.corosync.Key(here))
+    yield NodeStep(HAS_KEY, "corosync.authkey_managed", lambda here: handlers.corosync.Key(here))
     yield _once(
         "SBD disks are initialized",
         "sbd.initialized",
@@ -162,7 +162,7 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         disks=spec.fencing.disks,
         affects_all=True,
     )
-    yield Step(
+    yield NodeStep(
         "SBD is ready to start with the cluster",
         "sbd.managed",
         lambda here: handlers.sbd.Settings(here),
@@ -170,7 +170,7 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
     )
     yield from (replace(step, affects_all=True) for step in _locks(spec))
     host = "libvirt is configured for the cluster"
-    yield Step(
+    yield NodeStep(
         host,
         "libvirt_domain.host_managed",
         lambda here: handlers.libvirt_host.Settings(here),
@@ -179,52 +179,52 @@ def configured(spec: ClusterSpec) -> Iterator[Step]:
         is_slow=True,
     )
     yield from (replace(step, needs=(host,)) for step in libvirt_objects(spec))
-    yield Step(
+    yield NodeStep(
         "Notifications are configured",
         "kvmha_notifications.managed",
         lambda here: handlers.units.Notifications(here),
     )
-    yield Step(
+    yield NodeStep(
         "Resource agents are installed",
         "kvmha_agents.installed",
         lambda here: handlers.pacemaker_node.Agents(here),
     )
-    yield Step(
+    yield NodeStep(
         "Live migration is configured",
         "libvirt_migration.ready",
         lambda here: handlers.migration.Trust(here),
         kind=Kind.MIGRATION_KEYS,
     )
-    yield Step(
+    yield NodeStep(
         "Prometheus metrics are configured",
         "kvmha_metrics.managed",
         lambda here: handlers.units.Metrics(here),
     )
-    yield Step(
+    yield NodeStep(
         "VM backups are scheduled",
         "kvmha_vm_backups.scheduled",
         lambda here: handlers.units.Backups(here),
     )
 
 
-def _san(spec: ClusterSpec) -> Iterator[Step]:
+def _san(spec: ClusterSpec) -> Iterator[NodeStep]:
     multipath = partial(
-        Step, state="multipath.managed", handler=lambda here: handlers.san.Multipath(here)
+        NodeStep, state="multipath.managed", handler=lambda here: handlers.san.Multipath(here)
     )
     if spec.storage.has_san:
         yield multipath("Multipath is configured", affects_all=True)
-        yield Step(
+        yield NodeStep(
             "iSCSI sessions are established",
             "iscsi.logged_in",
             lambda here: handlers.san.Iscsi(here),
             affects_all=True,
         )
-        yield Step("SAN disks are present", "kvmha.disks_present")
+        yield NodeStep("SAN disks are present", "kvmha.disks_present")
         if spec.storage.iscsi.targets:  # some names reveal their WWID only after the login
             yield multipath("Multipath is configured for new disks", is_partial=True)
     elif devices.paths(spec):
         yield multipath("The host's multipath maps are configured")
-    yield Step(
+    yield NodeStep(
         "Resized LUNs are rescanned",
         "libvirt_disk.rescanned",
         lambda here: handlers.san.Rescan(here),
@@ -233,29 +233,29 @@ def _san(spec: ClusterSpec) -> Iterator[Step]:
     )
 
 
-def _locks(spec: ClusterSpec) -> Iterator[Step]:
+def _locks(spec: ClusterSpec) -> Iterator[NodeStep]:
     has_luns = any(disk.device for vm in spec.vms for disk in vm.disks)
     if spec.storage.volume_groups or spec.storage.lvm.filter or has_luns:
         name = "LVM is configured for shared locking"
-        yield Step(name, "clvm.configured", lambda here: handlers.lvm.Conf(here), allow="none")
+        yield NodeStep(name, "clvm.configured", lambda here: handlers.lvm.Conf(here), allow="none")
     if spec.storage.ocfs2_stack == "o2cb":
         name = "The O2CB cluster is configured"
-        yield Step(name, "o2cb.managed", lambda here: handlers.filesystems.O2cbFiles(here))
-        yield Step(
+        yield NodeStep(name, "o2cb.managed", lambda here: handlers.filesystems.O2cbFiles(here))
+        yield NodeStep(
             "The O2CB cluster is online",
             "o2cb.online",
             lambda here: handlers.filesystems.O2cbOnline(here),
             needs=(name,),
         )
     elif spec.storage.ocfs2_stack:
-        yield Step(
+        yield NodeStep(
             "OCFS2 uses the Pacemaker stack",
             "ocfs2.stack_ready",
             lambda here: handlers.filesystems.PacemakerStack(here),
         )
 
 
-def libvirt_objects(spec: ClusterSpec) -> Iterator[Step]:
+def libvirt_objects(spec: ClusterSpec) -> Iterator[NodeStep]:
     """Yield the steps of networks, pools and volumes; of each kind, removals come last."""
     for kind, items in (
         ("network", [(net.name, net.present) for net in spec.libvirt.networks]),
@@ -266,7 +266,7 @@ def libvirt_objects(spec: ClusterSpec) -> Iterator[Step]:
             yield _libvirt_object(kind, name, is_wanted=is_wanted)
 
 
-def _libvirt_object(kind: str, name: str, *, is_wanted: bool) -> Step:
+def _libvirt_object(kind: str, name: str, *, is_wanted: bool) -> NodeStep:
     def handler(here: StepContext) -> Handler:
         objects = handlers.libvirt_objects
         if kind == "volume":
@@ -276,7 +276,7 @@ def _libvirt_object(kind: str, name: str, *, is_wanted: bool) -> Step:
         return objects.Network(here, name) if kind == "network" else objects.Pool(here, name)
 
     state = ("present" if kind == "volume" else "defined") if is_wanted else "absent"
-    return Step(
+    return NodeStep(
         f"libvirt's {kind} {name} is {state}",
         f"libvirt_domain.{kind}_{state}",
         handler,
@@ -286,7 +286,7 @@ def _libvirt_object(kind: str, name: str, *, is_wanted: bool) -> Step:
     )
 
 
-def storage(spec: ClusterSpec) -> Iterator[Step]:
+def storage(spec: ClusterSpec) -> Iterator[NodeStep]:
     """Yield the steps that create volumes and filesystems, and have Pacemaker mount them."""
     volumes = [volume.name for volume in model_volumes.volumes(spec) if volume.present]
     locks = _cib("Pacemaker locks the volume groups", "locking")
@@ -302,7 +302,7 @@ def storage(spec: ClusterSpec) -> Iterator[Step]:
     yield replace(mounts, affects_all=True)
 
 
-def _volume_group(name: str, locks: Step) -> Step:
+def _volume_group(name: str, locks: NodeStep) -> NodeStep:
     return _on_storage(
         f"Volume group {name} is on its disks",
         "clvm.vg_created",
@@ -314,7 +314,7 @@ def _volume_group(name: str, locks: Step) -> Step:
     )
 
 
-def _volume(name: str) -> Step:
+def _volume(name: str) -> NodeStep:
     return _on_storage(
         f"Volume {name} exists",
         "clvm.lv_present",
@@ -326,7 +326,7 @@ def _volume(name: str) -> Step:
     )
 
 
-def _filesystem(filesystem: Filesystem, volumes: list[str]) -> Step:
+def _filesystem(filesystem: Filesystem, volumes: list[str]) -> NodeStep:
     return _once(
         f"Filesystem {filesystem.name} is on its disk",
         f"{filesystem.maker}.formatted",
@@ -340,7 +340,7 @@ def _filesystem(filesystem: Filesystem, volumes: list[str]) -> Step:
     )
 
 
-def vms(spec: ClusterSpec) -> Iterator[Step]:
+def vms(spec: ClusterSpec) -> Iterator[NodeStep]:
     """Yield the steps that create and remove VMs. No step needs a VM's, so none waits for it."""
     # Always listed: the master and the nodes need the same steps, and only nodes resolve ``auto``.
     leases = "The virtlockd lockspace exists"
@@ -354,7 +354,7 @@ def vms(spec: ClusterSpec) -> Iterator[Step]:
     yield from (_absent_volume(it.name) for it in model_volumes.volumes(spec) if not it.present)
 
 
-def domain(vm: str) -> Step:
+def domain(vm: str) -> NodeStep:
     """Return the step that writes the directory, disks and domain XML of ``vm``."""
     return _on_storage(
         f"VM {vm} is on its shared filesystem",
@@ -367,7 +367,7 @@ def domain(vm: str) -> Step:
     )
 
 
-def _absent_vm(vm: str) -> Step:
+def _absent_vm(vm: str) -> NodeStep:
     return _on_storage(
         f"VM {vm} is out of the cluster",
         "pacemaker.vm_absent",
@@ -377,7 +377,7 @@ def _absent_vm(vm: str) -> Step:
     )
 
 
-def _absent_volume(name: str) -> Step:
+def _absent_volume(name: str) -> NodeStep:
     return _on_storage(
         f"Volume {name} is removed",
         "clvm.lv_absent",

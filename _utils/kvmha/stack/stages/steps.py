@@ -43,7 +43,7 @@ Trigger = Kind | Cause | str  # a string is the name of a stage that has changes
 
 
 @immutable
-class Step:
+class NodeStep:
     """A step on the nodes, with the ID ``id``. ``handler`` plans and applies it.
 
     An SLS shows it as the Salt state ``state`` with ``arguments``, which uses the same handler.
@@ -89,7 +89,7 @@ class NodeSls:
 
     id: str
     name: str
-    steps: tuple[Step, ...]
+    steps: tuple[NodeStep, ...]
     _: KW_ONLY
     needs: tuple[str, ...] = ()
     is_used: bool = True
@@ -106,6 +106,6 @@ class NodeSls:
         return all(step.is_once for step in self.steps)
 
 
-def before_start(listed: Sequence[Step]) -> Sequence[Step]:
+def before_start(listed: Sequence[NodeStep]) -> Sequence[NodeStep]:
     """Return the first steps: those that configure a node before its cluster services start."""
     return listed[: [step.kind for step in listed].index(Kind.START)]

@@ -6,7 +6,7 @@ import pytest
 
 from kvmha.operations.acceptance import page
 from kvmha.operations.acceptance.anonymous import Disguise
-from kvmha.operations.acceptance.record import Audit, Denial, Record, Result
+from kvmha.operations.acceptance.record import AcceptanceRecord, Audit, Denial, Result
 from kvmha.stack.pillar import load
 
 
@@ -34,7 +34,7 @@ def test_an_error_keeps_only_its_plain_words(disguise, name):
 
 def test_each_field_of_the_page_is_disguised(disguise):
     text = "ha-host1 web1 payroll alpha 192.168.56.101"
-    record = Record(
+    record = AcceptanceRecord(
         "alpha",
         "",
         "1.2.0",

@@ -8,13 +8,13 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
-from kvmha.model.drills import Drill, Step
+from kvmha.model.drills import Drill, DrillStep
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.operations.drills import actions, expectations, scenarios
 from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Expectations, Setting
 from kvmha.operations.drills.outcome import down_in
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.stack.pillar import load
 from tests.support.observed import changed as with_facts
 from tests.support.observed import observed as observed_node
@@ -38,7 +38,9 @@ def a_drill(spec):
     def run(name, **planted):
         drill = name if isinstance(name, Drill) else scenarios.all_of(spec)[name]
         cluster = Cluster(NAMES, {"web1": "ha-host1"}, **planted)
-        empty = Record("x", drill.name, drill.proves, "alpha", "2026-01-01T00:00:00Z", 0, "", False)
+        empty = DrillRecord(
+            "x", drill.name, drill.proves, "alpha", "2026-01-01T00:00:00Z", 0, "", False
+        )
         return Run(Setting.from_drill(spec, drill), cluster, empty).run(), cluster
 
     return run
@@ -67,7 +69,7 @@ def test_a_pinned_vm_may_wait_for_its_host(name, spec):
     drill = scenarios.all_of(spec)[name]
     setting = Setting.from_drill(dataclasses.replace(spec, vms=(pinned,)), drill)
     cluster = Cluster(NAMES, {"web1": "ha-host1"}, wrong={"waits for its host"})
-    empty = Record("x", name, drill.proves, "alpha", "2026-01-01T00:00:00Z", 0, "", False)
+    empty = DrillRecord("x", name, drill.proves, "alpha", "2026-01-01T00:00:00Z", 0, "", False)
     record = Run(setting, cluster, empty).run()
     assert record.verdict == "passed", (record.problems, verdicts(record))
     assert cluster.vms == {"web1": "ha-host1"}
@@ -379,11 +381,11 @@ def test_record_is_kept_after_each_step_as_interrupted(drill):
     assert [len(interim.steps) for interim in cluster.kept] == [0, 1, 2, 3, 4, 5, 5]
     assert {interim.verdict for interim in cluster.kept[:-1]} == {"interrupted"}
     assert cluster.kept[-1] == record
-    assert from_dict(Record, to_dict(record)) == record
+    assert from_dict(DrillRecord, to_dict(record)) == record
 
 
 def test_step_that_names_nobody_is_told(drill, spec):
-    step = Step(name="x", fault="freeze", node="ha-host9")
+    step = DrillStep(name="x", fault="freeze", node="ha-host9")
     record, _ = drill(dataclasses.replace(scenarios.SHIPPED[2], steps=(step,)))
     assert record.verdict == "failed"
     assert "no node matches 'ha-host9'" in record.problems[0]

@@ -7,11 +7,11 @@ from dataclasses import replace
 import pytest
 
 from kvmha.core.errors import InvalidInput
-from kvmha.model.drills import Step
+from kvmha.model.drills import DrillStep
 from kvmha.operations.drills import actions, expectations, preflight, scenarios, timing
 from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Setting
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.stack.pillar import load
 from tests.unit.operations.drills.simulation import Cluster
 
@@ -27,7 +27,7 @@ def a_drill(example, changed):
     def run(name, *wrong, changes=None):
         spec = load(changed(example("lab"), LUN | (changes or {})))
         cluster = Cluster(NAMES, {"web1": "ha-host1"}, wrong=frozenset(wrong))
-        empty = Record("x", name, "", "alpha", "2026-01-01T00:00:00Z", 0, "", False)
+        empty = DrillRecord("x", name, "", "alpha", "2026-01-01T00:00:00Z", 0, "", False)
         setting = Setting.from_drill(spec, scenarios.all_of(spec)[name])
         return Run(setting, cluster, empty).run(), cluster
 
@@ -177,7 +177,7 @@ def test_plans_name_the_deadline_and_the_stall(example):
         return preflight.text(Setting.from_drill(spec, drill), snapshot)
 
     assert "   required: the affected VMs run elsewhere within 120 s" in plan("hang_san")
-    own = Step(name="x", fault="san_hang", node="1", wait=300_000)
+    own = DrillStep(name="x", fault="san_hang", node="1", wait=300_000)
     assert "   required: the affected VMs run elsewhere within 300 s" in plan("hang_san", own)
     assert "interrupts: all guests wait for their disks for at least 120 s" in plan("lose_array")
     assert "2. let the array hang: array_hang on all nodes" in plan("lose_array")

@@ -15,7 +15,7 @@ from kvmha.jobs.salt_adapter.waiting import WORKING
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.drills import on_master as drills
 from kvmha.operations.drills import orders, preflight
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
@@ -137,11 +137,11 @@ def test_allow_limits_a_drill_and_does_not_confirm_it(run, nodes):
 
 def test_drill_leaves_its_record_in_a_file(run):
     result = run("isolate", confirm="alpha")
-    record = from_dict(Record, result["record"])
+    record = from_dict(DrillRecord, result["record"])
     assert (record.verdict, record.healed, result["problems"]) == ("passed", True, [])
     assert record.settings["fencing"] == "on" and record.versions["kvmha"]
     with open(result["path"], encoding="utf-8") as file:  # noqa: PTH123 - what the runner names
-        assert from_dict(Record, json.load(file)) == record
+        assert from_dict(DrillRecord, json.load(file)) == record
     assert isinstance(record.steps[0].snapshot, Snapshot)
 
 

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from kvmha.core.errors import KvmhaError
-from kvmha.model.drills import FAULTS, NEEDED, Step, selector
+from kvmha.model.drills import FAULTS, NEEDED, DrillStep, selector
 from kvmha.operations.drills import actions, invariants, preflight, scenarios
 from kvmha.operations.drills.actions import node_of, resolve
 from kvmha.operations.drills.expectations import Setting
@@ -259,7 +259,7 @@ def test_one_of_two_links_cuts_nobody(example):
     snapshot = Cluster(NAMES, {}).observe()
 
     def cuts(*links, fault="link_down"):
-        step = Step(name="x", fault=fault, node="1", links=links, peers=("2",))
+        step = DrillStep(name="x", fault=fault, node="1", links=links, peers=("2",))
         return resolve(step, spec, snapshot).cuts
 
     assert cuts(0) == cuts(1) == ()

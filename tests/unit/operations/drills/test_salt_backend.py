@@ -14,7 +14,7 @@ from kvmha.jobs import nodes as jobs_nodes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.drills import on_node, store
 from kvmha.operations.drills.backend import Backend
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.drills.salt_backend import OverSalt
 from kvmha.stack.node_calls import Minion, answer
 
@@ -158,11 +158,13 @@ def test_a_node_heals_although_its_pillar_has_changed(monkeypatch):
 
 
 def test_record_is_one_private_file_that_reads_back(tmp_path):
-    record = Record("a-1", "a", "x", "alpha", "2026-01-01T00:00:00Z", 0.0, "interrupted", False)
+    record = DrillRecord(
+        "a-1", "a", "x", "alpha", "2026-01-01T00:00:00Z", 0.0, "interrupted", False
+    )
     store.write(store.folder_of(str(tmp_path)), record)
     path = tmp_path / "kvmha" / "drills" / "a-1.json"
     assert path.stat().st_mode & 0o777 == 0o600
-    assert from_dict(Record, json.loads(path.read_text())) == record
+    assert from_dict(DrillRecord, json.loads(path.read_text())) == record
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])

@@ -18,7 +18,7 @@ from kvmha.operations.plans.cluster_plan import CLUSTER, Part
 from kvmha.operations.plans.survey import StepPlan
 from kvmha.operations.steps.stages import steps
 from kvmha.stack.pillar import load
-from kvmha.stack.stages.steps import Step
+from kvmha.stack.stages.steps import NodeStep
 from tests.support.observed import observed
 
 NAMES = ["ha-host1", "ha-host2", "ha-host3"]
@@ -103,8 +103,8 @@ def answer(*plans: StepPlan, is_able: bool = False, quorate: bool = True) -> Sim
 
 def test_an_error_stops_a_deployment_unless_something_comes_before_it():
     steps = [
-        Step("a", "state"),
-        Step("b", "state"),
+        NodeStep("a", "state"),
+        NodeStep("b", "state"),
     ]
     error = StepPlan(Plan(), error="libvirt does not run")
     new = answer(StepPlan(Plan((HOSTS,))), error)
@@ -119,7 +119,7 @@ def test_an_error_stops_a_deployment_unless_something_comes_before_it():
 
 
 def test_of_two_nodes_that_plan_for_the_cluster_the_quorate_one_counts():
-    steps = [Step("a", "state", is_once=True)]
+    steps = [NodeStep("a", "state", is_once=True)]
     alone = answer(StepPlan(Plan((VM, TOKEN))), is_able=True, quorate=False)
     answers = {"ha-host1": alone, "ha-host2": answer(StepPlan(Plan((VM,))), is_able=True)}
     (part,) = cluster_plan.parts(steps, answers).values()

@@ -12,7 +12,7 @@ from rich.console import Console
 from kvmha.core.errors import KvmhaError
 from kvmha.observing.facts.aspects import Link
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
-from kvmha.operations.drills.record import Record, StepRecord
+from kvmha.operations.drills.record import DrillRecord, StepRecord
 from kvmha.operations.watch import changes, frame, watch
 from kvmha.stack.pacemaker.transitions import Transition
 from kvmha.stack.storage.format_health import Unreachable
@@ -248,7 +248,7 @@ def record(*verdicts, ends="interrupted", healed=False, named="p3-1"):
         StepRecord(f"step {n}", "cut 1-2", 1.0, 2.0, whole(), verdict=verdict)
         for n, verdict in enumerate(verdicts, 1)
     )
-    return Record(named, "partition3", "that it holds", "alpha", "", 1.0, ends, healed, steps)
+    return DrillRecord(named, "partition3", "that it holds", "alpha", "", 1.0, ends, healed, steps)
 
 
 def steps_of(state, event):

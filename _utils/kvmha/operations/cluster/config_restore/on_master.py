@@ -9,7 +9,7 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.facts.aspects import BASIC, Aspect
@@ -61,7 +61,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     command = ("restore", name, f"only={only}") if only else ("restore", name)
     return Work(
         [
-            Step(plan, partial(restore, node), f"{node}: restoring {', '.join(shares[node])}")
+            JobStep(plan, partial(restore, node), f"{node}: restoring {', '.join(shares[node])}")
             for node, plan in plans.items()
         ],
         confirm=cluster,

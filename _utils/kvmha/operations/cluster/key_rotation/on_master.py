@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.printable import some
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.cluster.key import on_master as master_key
@@ -75,7 +75,7 @@ def _work(job: Job, *, live: bool) -> Work:
         [] if live else [f"the key takes effect after a cluster stop: {desired_restarts.COMMAND}"]
     )
     return Work(
-        [Step(Plan((change,), impact=(_RISK,) if live else ()), rotate)],
+        [JobStep(Plan((change,), impact=(_RISK,) if live else ()), rotate)],
         confirm=job.cluster.cluster.name,
         effect=f"changes the key: {_RISK}" if live else "creates a new key",
         backup=partial(backups.around_change, reason="before a new key"),

@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.values import milliseconds
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.fencing import LOST
 from kvmha.observing.facts.aspects import BASIC, Aspect, SbdDisks
@@ -83,7 +83,7 @@ def _begin(job: Job, seconds: int) -> Work:
 
     plan = _plan(due, f"wait out outages of the network for the next {minutes}")
     return Work(
-        [Step(plan, begin, if_failed="Do not begin the work: not all hosts are protected.")],
+        [JobStep(plan, begin, if_failed="Do not begin the work: not all hosts are protected.")],
         confirm=job.cluster.cluster.name,
         effect=f"slows failovers during the next {minutes}",
         notes=[_LIMITS],
@@ -105,7 +105,7 @@ def _end(job: Job) -> Work:
         job.ask_each(due, on_node.end)
 
     return Work(
-        [Step(_plan(due, "return to the normal consensus timeout"), end)],
+        [JobStep(_plan(due, "return to the normal consensus timeout"), end)],
         confirm=job.cluster.cluster.name,
         effect="lets an outage of the network reset hosts again",
         notes=notes,

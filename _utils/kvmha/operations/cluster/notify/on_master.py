@@ -8,7 +8,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster.notify.on_node import send_test
@@ -41,7 +41,7 @@ def _work(job: Job) -> Work:
         return done
 
     return Work(
-        [Step(_plan(pairs, ["send a test"] * len(pairs)), send)],
+        [JobStep(_plan(pairs, ["send a test"] * len(pairs)), send)],
         notes=notes,
         proceed="to send it, leave out test=True",
         closing=lambda: notes,

@@ -19,7 +19,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs.absence import dead, is_down, needs_start_delay
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.observing.facts.aspects import BASIC, Aspect, Crm, known
@@ -80,7 +80,7 @@ def _stop(job: Job) -> Work:
     is_active = any(any(crm.resources.values()) for crm in job.snapshot.each(Crm).values())
     return Work(
         [
-            Step(Plan(), lambda: _record(job, absent)),
+            JobStep(Plan(), lambda: _record(job, absent)),
             *([stop_resources(job)] if is_active else []),
             stop_services(job, names),
         ],
@@ -100,7 +100,7 @@ def _start(job: Job) -> Work:
         return Work(notes=["the cluster is already running"])
     steps = [replace(services, gate=""), _fence(job, absent)] if absent else [services]
     return Work(
-        [*steps, Step(Plan(), lambda: _record(job, ())), start_resources(job, gate="vms")],
+        [*steps, JobStep(Plan(), lambda: _record(job, ())), start_resources(job, gate="vms")],
         confirm=job.cluster.cluster.name,
         effect="starts the cluster and all VMs",
         closing=lambda: guests.summary(job.cluster, job.snapshot, job.snapshot),
@@ -120,7 +120,7 @@ def _record(job: Job, absent: Collection[str]) -> None:
         files.remove(job.master.folder_of(job.cluster) / ABSENT)
 
 
-def _fence(job: Job, absent: Collection[str]) -> Step:
+def _fence(job: Job, absent: Collection[str]) -> JobStep:
     """Return the step that lets the new cluster fence the ``absent`` hosts, and waits for that."""
 
     def missing() -> str:
@@ -141,10 +141,10 @@ def _fence(job: Job, absent: Collection[str]) -> Step:
 
     names = ", ".join(absent)
     change = Change(Action.RUN, "cluster:absent", None, f"fence {names}, which is still down")
-    return Step(Plan((change,)), act, f"waiting for the fencing of {names}", gate="quorate")
+    return JobStep(Plan((change,)), act, f"waiting for the fencing of {names}", gate="quorate")
 
 
-def stop_resources(job: Job) -> Step:
+def stop_resources(job: Job) -> JobStep:
     """Return the step that cancels all tasks, and stops all resources."""
     todo = job.ask(job.leader(), plan_stop_all, stopped=True)
     busy = [node.name for node in job.snapshot.nodes if busy_vms(job, node.name)]
@@ -158,10 +158,10 @@ def stop_resources(job: Job) -> Step:
         return Plan(done.changes, placement=done.placement)
 
     shown = replace(todo, impact=(*ended, *todo.impact))
-    return Step(shown, act, "shutting down the VMs, and unmounting the shared storage")
+    return JobStep(shown, act, "shutting down the VMs, and unmounting the shared storage")
 
 
-def stop_services(job: Job, nodes: Collection[str]) -> Step:
+def stop_services(job: Job, nodes: Collection[str]) -> JobStep:
     """Return the step that stops and masks the cluster services of the idle ``nodes``."""
 
     def act() -> None:
@@ -170,15 +170,15 @@ def stop_services(job: Job, nodes: Collection[str]) -> Step:
 
     text = f"stop and mask Pacemaker and corosync on {', '.join(nodes)}"
     change = Change(Action.RUN, "cluster:stop", None, text, Disruption.CLUSTER_STOP)
-    return Step(Plan((change,)), act, "stopping the cluster services")
+    return JobStep(Plan((change,)), act, "stopping the cluster services")
 
 
-def start_services(job: Job) -> Step:
+def start_services(job: Job) -> JobStep:
     """Return the step that starts the cluster services wherever they do not run."""
     nodes = map(job.snapshot.node, job.master.in_service(job.cluster))
     names = [node.name for node in nodes if is_held(job, node.name) or not node.runs_pacemaker]
     if not names:
-        return Step.wait_for("quorate")
+        return JobStep.wait_for("quorate")
 
     def act() -> None:
         delay = any(needs_start_delay(job.snapshot, name) for name in names)
@@ -186,10 +186,10 @@ def start_services(job: Job) -> Step:
 
     text = f"start the cluster services on {', '.join(names)}"
     change = Change(Action.RUN, "cluster:services", None, text)
-    return Step(Plan((change,)), act, "starting the cluster services", gate="quorate")
+    return JobStep(Plan((change,)), act, "starting the cluster services", gate="quorate")
 
 
-def start_resources(job: Job, gate: str = "") -> Step:
+def start_resources(job: Job, gate: str = "") -> JobStep:
     """Return the step that lets all resources start, and waits until Pacemaker is idle."""
 
     def act() -> Plan:
@@ -200,7 +200,7 @@ def start_resources(job: Job, gate: str = "") -> Step:
         return Plan((change,), placement=done.placement)
 
     change = Change(Action.RUN, "cluster:start", None, "start storage and VMs")
-    return Step(Plan((change,)), act, "mounting the shared storage, and starting the VMs", gate)
+    return JobStep(Plan((change,)), act, "mounting the shared storage, and starting the VMs", gate)
 
 
 def is_changing(job: Job) -> bool:

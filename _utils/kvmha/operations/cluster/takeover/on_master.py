@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError, Refused, texts
 from kvmha.core.plan import Change, Plan
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
@@ -48,7 +48,7 @@ def _work(job: Job) -> Work:
     )
 
 
-def _members(job: Job, nodes: Answers) -> Step:
+def _members(job: Job, nodes: Answers) -> JobStep:
     master, cluster = job.master, job.cluster
     # A key that corosync needs is never made here. An unused one is, as in a deployment.
     keyed = {"kvmha_authkey"} if node_key.needs_key(cluster) else master.pillar
@@ -61,10 +61,10 @@ def _members(job: Job, nodes: Answers) -> Step:
         ]
     )
     owner = master.opts.get("user", "")
-    return Step(todo, lambda: members.apply(master.config_folder, cluster, todo, owner=owner))
+    return JobStep(todo, lambda: members.apply(master.config_folder, cluster, todo, owner=owner))
 
 
-def _key(job: Job, nodes: Answers) -> Iterator[Step]:
+def _key(job: Job, nodes: Answers) -> Iterator[JobStep]:
     """The quorate nodes decide; in a stopped cluster, all do."""
     master, cluster = job.master, job.cluster
     held = {node: host.key for node, host in nodes.items() if host.key}
@@ -86,10 +86,10 @@ def _key(job: Job, nodes: Answers) -> Iterator[Step]:
 
     own = cluster_key.fingerprint(master, cluster)
     if own != wanted:
-        yield Step(Plan((Change.between("master:authkey", own, wanted),)), fetch)
+        yield JobStep(Plan((Change.between("master:authkey", own, wanted),)), fetch)
 
 
-def _migration_keys(job: Job, answers: Answers) -> Iterator[Step]:
+def _migration_keys(job: Job, answers: Answers) -> Iterator[JobStep]:
     if migrates_over_ssh(job.cluster):
         todo = migration.of_answers(job.master, job.cluster, answers)
-        yield Step(todo, lambda: Plan.from_dict(migration.apply(job.master)))
+        yield JobStep(todo, lambda: Plan.from_dict(migration.apply(job.master)))

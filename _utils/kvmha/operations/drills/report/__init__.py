@@ -7,10 +7,10 @@ imported when one is asked for.
 from __future__ import annotations
 
 from kvmha.observing.views.page import needing_drawsvg
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 
 
-def html(record: Record) -> str:
+def html(record: DrillRecord) -> str:
     """Return the page of a drill: one file, without script, that loads nothing.
 
     Raises KvmhaError when drawsvg is not installed.

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 import drawsvg as draw
 
 from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, text
-from kvmha.operations.drills.record import Absence, Record
+from kvmha.operations.drills.record import Absence, DrillRecord
 from kvmha.operations.drills.report import facts
 
 _ROW = 58.0
 
 
-def drawn(record: Record, name: str) -> Element:
+def drawn(record: DrillRecord, name: str) -> Element:
     """Return a bar beside its limit for each absence; ``name`` begins the picture's ids."""
     height = max(_ROW * len(record.absences), 1)
     description = " ".join(f"{absence.name}: {facts.away(absence)}." for absence in record.absences)

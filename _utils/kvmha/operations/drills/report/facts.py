@@ -10,7 +10,7 @@ from kvmha.observing.facts import timeline
 from kvmha.observing.facts.aspects import Crm, Host
 from kvmha.observing.views.page.wording import standing_of
 from kvmha.operations.drills.outcome import has_partitions
-from kvmha.operations.drills.record import WRONG, Absence, Record, StepRecord
+from kvmha.operations.drills.record import WRONG, Absence, DrillRecord, StepRecord
 from kvmha.stack.corosync.quorum import Outcome, Partition
 
 _LATE = 5.0  # seconds by which an answer may be late
@@ -26,7 +26,7 @@ class Line:
     kind: str = ""
 
 
-def verdict(record: Record) -> str:
+def verdict(record: DrillRecord) -> str:
     """Return the verdict in one sentence."""
     steps, looks = counted(len(record.steps), "step"), counted(len(record.watched), "check")
     if record.verdict == "passed":
@@ -57,7 +57,7 @@ def verdict(record: Record) -> str:
     )
 
 
-def addresses(record: Record) -> tuple[str, ...]:
+def addresses(record: DrillRecord) -> tuple[str, ...]:
     """Return the addresses that were watched: of all that hosts have, the ones that matter."""
     names = {name for sample in record.watched for name in sample.where}
     names |= {absence.name for absence in record.absences}
@@ -73,7 +73,7 @@ def is_address(name: str) -> bool:
     return True
 
 
-def hosts(record: Record) -> tuple[str, ...]:
+def hosts(record: DrillRecord) -> tuple[str, ...]:
     """Return all nodes: as the steps list them, then others that samples name."""
     named = [node.name for step in record.steps for node in step.snapshot.nodes]
     places = [place for sample in record.watched for place in sample.where.values()]
@@ -90,7 +90,7 @@ def partitions(step: StepRecord) -> tuple[Partition, ...]:
     return tuple(first.values())
 
 
-def before(record: Record, number: int) -> StepRecord | None:
+def before(record: DrillRecord, number: int) -> StepRecord | None:
     """Return the step before the one at place ``number``."""
     return record.steps[number - 1] if number else None
 
@@ -138,7 +138,7 @@ def standings(step: StepRecord, last: StepRecord | None) -> list[str]:
     return lines
 
 
-def lines(record: Record) -> list[Line]:
+def lines(record: DrillRecord) -> list[Line]:
     """Return the steps, breaches and all that moved, in time."""
     moments = [
         Line(step.at, f"step {number}", f"{step.name}: {step.action}", "step")
@@ -166,12 +166,12 @@ def is_over(absence: Absence) -> bool:
     return bool(absence.worst) and absence.seconds > absence.worst
 
 
-def gaps(record: Record, name: str) -> list[timeline.Gap]:
+def gaps(record: DrillRecord, name: str) -> list[timeline.Gap]:
     """Return the periods in which ``name`` ran on no host, after the first sample with it."""
     first = next((sample.time for sample in record.watched if name in sample.where), None)
     places = [timeline.Sample(sample.time, sample.where) for sample in record.watched]
     return [] if first is None else timeline.missing(places, [name], since=first)
 
 
-def _healed(record: Record) -> str:
+def _healed(record: DrillRecord) -> str:
     return "healed" if record.healed else "NOT healed"

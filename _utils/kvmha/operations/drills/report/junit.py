@@ -11,14 +11,14 @@ import re
 from lxml import etree
 
 from kvmha.observing.views.page import wording
-from kvmha.operations.drills.record import WRONG, Record
+from kvmha.operations.drills.record import WRONG, DrillRecord
 from kvmha.operations.drills.report import facts
 
 _ENDED = "The drill ran to its end and the cluster is healed"
 _FORBIDDEN = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")  # XML 1.0, Char
 
 
-def of_record(record: Record) -> str:
+def of_record(record: DrillRecord) -> str:
     """Return the drill as one suite. A record that did not pass has at least one failure."""
     suite = etree.Element("testsuite", name=_clean(f"kvmha.{record.cluster}.{record.scenario}"))
     _properties(suite, record)
@@ -51,7 +51,7 @@ def of_record(record: Record) -> str:
     return xml.decode()
 
 
-def _end(suite: etree._Element, record: Record) -> None:
+def _end(suite: etree._Element, record: DrillRecord) -> None:
     """The last case fails when the drill was cut short, left something behind, or just failed."""
     case = _case(suite, record, _ENDED, record.seconds)
     has_failure = suite.find("testcase/failure") is not None
@@ -61,7 +61,7 @@ def _end(suite: etree._Element, record: Record) -> None:
         _add_failure(case, record.verdict, verdict, "\n".join(record.problems) or verdict)
 
 
-def _properties(suite: etree._Element, record: Record) -> None:
+def _properties(suite: etree._Element, record: DrillRecord) -> None:
     values = {"id": record.id, "verdict": record.verdict, "looks": str(len(record.watched))}
     values |= {f"setting {name}": value for name, value in sorted(record.settings.items())}
     values |= {f"version {name}": value for name, value in sorted(record.versions.items())}
@@ -74,7 +74,7 @@ def _properties(suite: etree._Element, record: Record) -> None:
         etree.SubElement(properties, "property", name=_clean(name), value=_clean(value))
 
 
-def _case(suite: etree._Element, record: Record, name: str, seconds: float) -> etree._Element:
+def _case(suite: etree._Element, record: DrillRecord, name: str, seconds: float) -> etree._Element:
     where = _clean(f"{record.cluster}.{record.scenario}")
     attributes = {"classname": where, "name": _clean(name), "time": f"{seconds:.3f}"}
     return etree.SubElement(suite, "testcase", attributes)
@@ -85,7 +85,7 @@ def _add_failure(case: etree._Element, kind: str, message: str, evidence: str) -
     failure.text = _clean(evidence)
 
 
-def _evidence(record: Record, number: int) -> str:
+def _evidence(record: DrillRecord, number: int) -> str:
     step = record.steps[number]
     observed = facts.standings(step, facts.before(record, number))
     lines = [*step.why, *(f"observed: {line}" for line in observed)]

@@ -15,7 +15,7 @@ from kvmha.core.immutable import immutable
 from kvmha.observing.facts import timeline
 from kvmha.observing.views.page import palette
 from kvmha.observing.views.page.shapes import Element, Nested, percent, picture, shortened, text
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.drills.report import facts
 from kvmha.stack.corosync.quorum import Cut
 
@@ -40,7 +40,7 @@ class Span:
         return f"{self.value}, {self.begin:.1f} to {self.end:.1f} s"
 
 
-def drawn(record: Record, name: str) -> Element:
+def drawn(record: DrillRecord, name: str) -> Element:
     """Return the lanes of ``record``; ``name`` is the beginning of the picture's ids."""
     long = length(record)
     names = watched(record)
@@ -63,7 +63,7 @@ def drawn(record: Record, name: str) -> Element:
     return drawing
 
 
-def described(record: Record) -> str:
+def described(record: DrillRecord) -> str:
     """Return the lanes in words."""
     lines = []
     for name in watched(record):
@@ -81,13 +81,13 @@ def described(record: Record) -> str:
     return " ".join(lines) or "Nothing was monitored."
 
 
-def watched(record: Record) -> list[str]:
+def watched(record: DrillRecord) -> list[str]:
     """Return what has a lane: VMs, then addresses."""
     names = {name for sample in record.watched for name in sample.where}
     return sorted(names, key=lambda name: (facts.is_address(name), name))
 
 
-def length(record: Record) -> float:
+def length(record: DrillRecord) -> float:
     """Return how many seconds the lanes show."""
     last = [sample.time for sample in record.watched[-1:]] + [step.at for step in record.steps]
     return max([record.seconds, *last, 1.0])
@@ -107,7 +107,7 @@ def spans(values: Mapping[float, str | None], end: float) -> list[Span]:
     return [span for span in changes if span.value]
 
 
-def _lane(record: Record, name: str, long: float, y: float) -> Iterator[Element]:
+def _lane(record: DrillRecord, name: str, long: float, y: float) -> Iterator[Element]:
     hosts = facts.hosts(record)
     yield draw.Rectangle(0, y + 16, "100%", _BAR, class_="lane")
     for gap in facts.gaps(record, name):
@@ -135,7 +135,7 @@ def _span(
     yield box
 
 
-def _names(record: Record, are_cuts: bool) -> Iterator[Element]:
+def _names(record: DrillRecord, are_cuts: bool) -> Iterator[Element]:
     """The names of the lanes, above the lines of the steps, and how long each was away."""
     long = length(record)
     for row, name in enumerate(["active cuts"] * are_cuts + watched(record)):
@@ -156,7 +156,7 @@ def _axis(long: float, height: float) -> Iterator[Element]:
         yield text(f"{time} s", 10, percent(time, long), height - 6, "soft", text_anchor=anchor)
 
 
-def _steps(record: Record, long: float, height: float) -> Iterator[Element]:
+def _steps(record: DrillRecord, long: float, height: float) -> Iterator[Element]:
     """A line through all lanes where a step began, with its number, and where something broke."""
     before = -1.0
     row = 0
@@ -187,7 +187,7 @@ def _flag(label: str, share: float, y: float, kind: str) -> Element:
     return box
 
 
-def _cuts(record: Record, long: float) -> list[Span]:
+def _cuts(record: DrillRecord, long: float) -> list[Span]:
     ends = [*(step.at for step in record.steps[1:]), long]
     return [
         Span(step.at, end, _cut_words(step.cuts, facts.hosts(record)))

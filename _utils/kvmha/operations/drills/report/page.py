@@ -9,7 +9,7 @@ from kvmha.observing.views.page import key, topology, wording
 from kvmha.observing.views.page.html import HEADS, besides, inline, node_rows
 from kvmha.observing.views.page.template import filled
 from kvmha.observing.views.page.topology import Scene
-from kvmha.operations.drills.record import Record
+from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.drills.report import bars, facts, lanes, template
 from kvmha.stack.corosync.quorum import Outcome
 
@@ -23,7 +23,7 @@ _KINDS = {
 }
 
 
-def of_record(record: Record) -> str:
+def of_record(record: DrillRecord) -> str:
     """Return the page of a drill. The same record gives the same bytes."""
     hosts = facts.hosts(record)
     return filled(
@@ -65,7 +65,7 @@ def of_record(record: Record) -> str:
     )
 
 
-def scene_of(record: Record, number: int) -> Scene:
+def scene_of(record: DrillRecord, number: int) -> Scene:
     """Return what the picture of the step at place ``number`` shows."""
     step, last = record.steps[number], facts.before(record, number)
     vips = facts.addresses(record)
@@ -80,7 +80,7 @@ def scene_of(record: Record, number: int) -> Scene:
     )
 
 
-def _step(record: Record, number: int) -> dict[str, Any]:
+def _step(record: DrillRecord, number: int) -> dict[str, Any]:
     step, scene = record.steps[number], scene_of(record, number)
     last = facts.before(record, number)
     predicted = [
@@ -116,7 +116,7 @@ def _outcome(outcome: Outcome, scene: Scene, name: str, came: bool) -> dict[str,
     }
 
 
-def _figures(record: Record) -> list[tuple[str, str]]:
+def _figures(record: DrillRecord) -> list[tuple[str, str]]:
     nodes = f"{len(facts.hosts(record))}"
     longest = max(record.absences, key=lambda absence: absence.seconds, default=None)
     return [
@@ -133,7 +133,7 @@ def _figures(record: Record) -> list[tuple[str, str]]:
     ]
 
 
-def _invariants(record: Record) -> list[dict[str, Any]]:
+def _invariants(record: DrillRecord) -> list[dict[str, Any]]:
     rows = []
     for name in dict.fromkeys(
         [*record.invariants, *(breach.invariant for breach in record.breaches)]

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from kvmha.observing.views.page import wording
-from kvmha.operations.drills.record import WRONG, Record, StepRecord
+from kvmha.operations.drills.record import WRONG, DrillRecord, StepRecord
 from kvmha.operations.drills.report import facts
 
 
-def of_record(record: Record) -> str:
+def of_record(record: DrillRecord) -> str:
     """Return each step with what was predicted and observed, and at the end the verdict."""
     lines = [f"{record.scenario} on {record.cluster}, {record.began}"]
     for number, step in enumerate(record.steps, 1):

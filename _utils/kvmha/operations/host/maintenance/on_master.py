@@ -17,7 +17,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs import excuses
 from kvmha.jobs.absence import needs_start_delay
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.observing.facts.aspects import Aspect, Host, known
@@ -104,8 +104,8 @@ def _end(job: Job, node: str) -> Work:
     ended = (cancellation(vm, work) for _, vm, work in _in_the_way(job, back))
     back = replace(back, impact=(*ended, *back.impact))
     *joining, serving = return_steps(job, node, _missed(job, node)[0], back)
-    services = Step(Plan(), lambda: _install_services(job, node))
-    memory = Step(Plan(), lambda: _record_memory(job, node))
+    services = JobStep(Plan(), lambda: _install_services(job, node))
+    memory = JobStep(Plan(), lambda: _record_memory(job, node))
     return Work(
         [*joining, services, memory, serving],
         confirm=node,
@@ -132,7 +132,7 @@ def _unmounted_under(job: Job, node: str) -> list[str]:
     ]
 
 
-def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
+def leave_steps(job: Job, node: str, reason: str) -> list[JobStep]:
     """Return the steps that take ``node`` out of service; raise Refused with all obstacles.
 
     A host that is down already, and was fenced, is only marked: deployments then go on without it.
@@ -154,7 +154,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
 
     has_vms = any(node in hosts for hosts in job.snapshot.places.values())
     title = f"{node}: {'moving its VMs away, and ' if has_vms else ''}leaving the shared storage"
-    empty = Step(todo, lambda: _standby(job, node, reason), title)
+    empty = JobStep(todo, lambda: _standby(job, node, reason), title)
     if not (is_member or observed.answered):
         return [empty]
     text = "stop and mask Pacemaker and corosync; SBD releases the watchdog"
@@ -162,7 +162,7 @@ def leave_steps(job: Job, node: str, reason: str) -> list[Step]:
         () if is_held(job, node) else (Change(Action.RUN, f"cluster:{node}.stop", None, text),)
     )
     title = f"{node}: stopping the cluster services"
-    leave = Step(stop, lambda: job.ask(node, on_node.hold), title, "vms" if is_member else "")
+    leave = JobStep(stop, lambda: job.ask(node, on_node.hold), title, "vms" if is_member else "")
     return [*_ending_jobs(job, node), empty, leave]
 
 
@@ -194,14 +194,14 @@ def _in_the_way(job: Job, todo: Plan) -> list[tuple[str, str, str]]:
     return [it for it in found if vm_resource(it[1]) in todo.placement and gives_way(it[2])]
 
 
-def _ending_jobs(job: Job, node: str) -> list[Step]:
+def _ending_jobs(job: Job, node: str) -> list[JobStep]:
     """libvirt refuses to migrate a VM while it is backed up, or while its disks are merged."""
 
     def end_jobs() -> None:
         job.ask(node, vacate, f"for the maintenance of {node}")
 
     todo, title = Plan(impact=busy_vms(job, node)), f"{node}: ending or waiting for its VMs' jobs"
-    return [Step(todo, end_jobs, title)] if todo.impact else []
+    return [JobStep(todo, end_jobs, title)] if todo.impact else []
 
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
@@ -224,7 +224,7 @@ def behind(job: Job, node: str) -> list[str]:
     ]
 
 
-def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
+def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[JobStep]:
     """Return the steps that bring ``node`` back: ``missed`` settings, its start, and ``back``."""
 
     def start() -> None:
@@ -237,9 +237,9 @@ def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[Step]:
     starts = Plan(() if job.snapshot.node(node).runs_pacemaker else (change,))
     gate = "fencing" if set(job.away()) - {node} else "quorate"  # a dead host is fenced first
     return [
-        Step(missed, lambda: _catch_up(job, node)),
-        Step(starts, start, gate=gate),
-        Step(back, lambda: _standby(job, node, ""), gate="vms"),
+        JobStep(missed, lambda: _catch_up(job, node)),
+        JobStep(starts, start, gate=gate),
+        JobStep(back, lambda: _standby(job, node, ""), gate="vms"),
     ]
 
 

@@ -13,7 +13,7 @@ from kvmha.core.plan import Action, Change, Placement, Plan
 from kvmha.core.values import age
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.nodes import is_silent
-from kvmha.jobs.runner import Step, Work, in_sequence, perform, run
+from kvmha.jobs.runner import JobStep, Work, in_sequence, perform, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.sick_vms import beside_sick_vms
 from kvmha.jobs.window import next_time
@@ -72,7 +72,7 @@ def _work(job: Job, until: str, end: datetime | None) -> Work:
     stopped = "stopped at {}; the hosts after it were not touched"
     return Work(
         [
-            Step(plan, partial(take_turn, node), if_failed=stopped.format(node))
+            JobStep(plan, partial(take_turn, node), if_failed=stopped.format(node))
             for node, plan in turns.items()
         ],
         confirm=job.cluster.cluster.name,

@@ -20,7 +20,7 @@ from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.health import observe
 from kvmha.jobs.job import Job
 from kvmha.jobs.nodes import Nodes, Wait, is_silent
-from kvmha.jobs.runner import Step, perform, preview
+from kvmha.jobs.runner import JobStep, perform, preview
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
@@ -117,7 +117,7 @@ def _removal(job: Job) -> _Removal:
     return removal
 
 
-def _steps(job: Job) -> list[Step]:
+def _steps(job: Job) -> list[JobStep]:
     removal = _removal(job)
     hosts, standby = removal.running, removal.standby
 
@@ -126,7 +126,7 @@ def _steps(job: Job) -> list[Step]:
         return job.ask(job.leader(), set_standby, hosts, "maintenance", standby.digest)
 
     title = f"removal: moving the VMs away from {', '.join(hosts)}"
-    steps = [Step(Plan(standby.changes, impact=standby.impact), empty, title)] if hosts else []
+    steps = [JobStep(Plan(standby.changes, impact=standby.impact), empty, title)] if hosts else []
     steps += [
         _leave(job, minion, leave, is_running=leave.base in hosts)
         for minion, leave in removal.leaves.items()
@@ -135,7 +135,7 @@ def _steps(job: Job) -> list[Step]:
     return [*steps, _retire(job, removal)]
 
 
-def _leave(job: Job, minion: str, leave: Plan, *, is_running: bool) -> Step:
+def _leave(job: Job, minion: str, leave: Plan, *, is_running: bool) -> JobStep:
     def act() -> None:
         cluster, user = job.cluster.cluster.name, job.cluster.libvirt.migration.user
         _former(job, [minion]).ask(minion, depart, cluster, leave.digest, user)
@@ -144,10 +144,10 @@ def _leave(job: Job, minion: str, leave: Plan, *, is_running: bool) -> Step:
     changes = (replace(change, disruption=cost, hits=(leave.base,)) for change in leave.changes)
     text = f"{leave.base} leaves without being fenced: the cluster stops on this host only"
     todo = Plan(tuple(changes), impact=(text,) if is_running else ())
-    return Step(todo, act, f"removal: {leave.base} leaves the cluster")
+    return JobStep(todo, act, f"removal: {leave.base} leaves the cluster")
 
 
-def _retire(job: Job, removal: _Removal) -> Step:
+def _retire(job: Job, removal: _Removal) -> JobStep:
     def still_there() -> str:  # by the word of those that stay
         now = job.look(BASIC)
         if not now.each(Membership):
@@ -173,7 +173,7 @@ def _retire(job: Job, removal: _Removal) -> Step:
         "and wipe it"
         for name in new
     ]
-    return Step(Plan(tuple(changes), notes=tuple(notes)), act)
+    return JobStep(Plan(tuple(changes), notes=tuple(notes)), act)
 
 
 def _pinned(standby: Plan, nodes: Collection[str]) -> list[str]:

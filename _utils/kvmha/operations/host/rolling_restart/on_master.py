@@ -14,7 +14,7 @@ from kvmha.jobs import excuses, incidents
 from kvmha.jobs.health import latest
 from kvmha.jobs.job import Job
 from kvmha.jobs.nodes import Nodes
-from kvmha.jobs.runner import Step, perform
+from kvmha.jobs.runner import JobStep, perform
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.problems import gates, sickness
@@ -133,7 +133,7 @@ def _restart(job: Job, nodes: dict[str, Plan]) -> None:
         master.wait(missing, timeout=limit, interval=interval)
 
     steps = [
-        Step(todo, partial(restart, node), f"  {todo.impact[0]}") for node, todo in nodes.items()
+        JobStep(todo, partial(restart, node), f"  {todo.impact[0]}") for node, todo in nodes.items()
     ]
     with incidents.told_with_errors(master):
         perform(job, steps)

@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.jobs.absence import is_down
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.storage import Filesystem
 from kvmha.observing.facts.aspects import BASIC
@@ -60,10 +60,10 @@ def _work(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
     text = f"repair on {checker}, which may delete damaged files"
     mend = Change(Action.RUN, address, None, text, Disruption.DATA_LOSS, (name,))
     fsck = partial(_fsck, job, filesystem, checker)
-    steps = [Step(todo, unmount, f"unmounting {name}")]
+    steps = [JobStep(todo, unmount, f"unmounting {name}")]
     if repair:
-        steps.append(Step(Plan((mend,)), partial(fsck, mend), f"repairing {name}"))
-    steps.append(Step(Plan((check,)), partial(fsck, check), f"checking {name}"))
+        steps.append(JobStep(Plan((mend,)), partial(fsck, mend), f"repairing {name}"))
+    steps.append(JobStep(Plan((check,)), partial(fsck, check), f"checking {name}"))
     return Work(
         [*steps, _mount(job, name)],
         confirm=name,
@@ -84,14 +84,14 @@ def _end(job: Job, name: str) -> Work:
     return Work([_mount(job, name)], confirm=name, effect=f"mounts {name}, even if it is damaged")
 
 
-def _mount(job: Job, name: str) -> Step:
+def _mount(job: Job, name: str) -> JobStep:
     todo = job.ask(job.leader(), hold.plan_release, name)
 
     def act() -> Plan:
         job.look(BASIC)  # hours may have passed
         return job.ask(job.leader(), hold.release, name, todo)
 
-    return Step(todo, act, f"mounting {name}")
+    return JobStep(todo, act, f"mounting {name}")
 
 
 def _fsck(job: Job, filesystem: Filesystem, checker: str, change: Change) -> Plan:

@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems.cluster import end_maintenance_command
@@ -57,7 +57,7 @@ def _work(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     options = ["live=True"] if live else []
     options += [f"filesystem={filesystem}"] if filesystem else []
     return Work(
-        [Step(Plan(case.todo.changes), hand_over, f"{vm}: adopting it on {case.host}")],
+        [JobStep(Plan(case.todo.changes), hand_over, f"{vm}: adopting it on {case.host}")],
         confirm=vm,
         effect=f"hands {vm} over to the cluster, {how}",
         command=("adopt_vm", vm, f"from={case.host}", *options),

@@ -15,7 +15,7 @@ from kvmha.core.values import age, rounded_size
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.nodes import Nodes, Wait, required
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.selection import selected
 from kvmha.observing.facts.aspects import BASIC
@@ -62,7 +62,7 @@ def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
             raise KvmhaError("\n".join([*(change.text() for change in done.changes), *errors]))
         return done
 
-    return Work([Step(todo, back_up, f"backing up {', '.join(vms)}")])
+    return Work([JobStep(todo, back_up, f"backing up {', '.join(vms)}")])
 
 
 def delete(
@@ -81,7 +81,7 @@ def delete(
     def work(job: Job) -> Work:
         host, request = job.leader(), (vm, tuple(names), cluster)
         todo = job.ask(host, node.plan_deletion, *request)
-        step = Step(todo, lambda: job.task(host, node.delete, *request, todo.digest))
+        step = JobStep(todo, lambda: job.task(host, node.delete, *request, todo.digest))
         doomed = ", ".join(change.address.rpartition(":")[2] for change in todo.changes)
         return Work([step], confirm=vm if todo else "", effect=f"deletes {doomed} of {vm}")
 

@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.stack.node_calls import vm_named
@@ -59,4 +59,4 @@ def _prove(job: Job, vm: str, backup: str, node: str) -> Work:
             raise KvmhaError(f"backup {backup} of {vm} is not proven: {error}")
         return Plan(todo.changes, notes=(f"backup {backup} of {vm} boots: the guest answered",))
 
-    return Work([Step(todo, prove)])
+    return Work([JobStep(todo, prove)])

@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError, texts
 from kvmha.core.plan import Plan
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, preview, run
+from kvmha.jobs.runner import JobStep, Work, preview, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.cdrom import on_node
@@ -59,7 +59,7 @@ def _work(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Wor
         job.ask(node, on_node.change, vm, iso or "")
         return Plan(todo.changes, notes=() if boot else todo.notes)
 
-    steps = [Step(todo, change)] if todo else []
+    steps = [JobStep(todo, change)] if todo else []
     if boot:
         steps.append(_boot(job, node, vm, iso, force))
     if not steps:
@@ -68,7 +68,7 @@ def _work(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Wor
     return Work(steps, confirm=",".join(stopping), effect=f"restarts {', '.join(stopping)}")
 
 
-def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> Step:
+def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> JobStep:
     todo = job.ask(node, on_node.plan_boot, vm, iso, force)
     if {*todo.interrupted} - {vm}:
         job.look(job.needs)  # the first look has not waited for their hosts
@@ -81,4 +81,4 @@ def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> Step:
         job.find_power_cuts(job.hosts(todo.interrupted) or [node])
         return done
 
-    return Step(todo, act)
+    return JobStep(todo, act)

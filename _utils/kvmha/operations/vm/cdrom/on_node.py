@@ -20,7 +20,7 @@ from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain import desired_cdrom as cdrom
 from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.format import Element
-from kvmha.stack.vms.domain.live import UPDATE, Step, live
+from kvmha.stack.vms.domain.live import UPDATE, LiveChange, live
 from kvmha.stack.vms.files import claims, iso_library
 from kvmha.stack.vms.files.tasks.lock import refuse_busy, vm_lock
 from kvmha.stack.vms.libvirt.client import Libvirt
@@ -125,7 +125,7 @@ def _wanted(machine: Machine, iso: str | None) -> Element:
     return root
 
 
-def _steps(vm: str, running: Element | None, root: Element) -> list[Step]:
+def _steps(vm: str, running: Element | None, root: Element) -> list[LiveChange]:
     """Return the change of this drive, without the others that wait for a deployment."""
     part = f"disk[{overlays.target_of(cdrom.drive_of(root))}]"
     steps = () if running is None else live(vm, running, root, on_request=True).steps

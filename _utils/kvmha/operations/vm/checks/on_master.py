@@ -10,7 +10,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.values import milliseconds, whole_seconds
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.checks import on_node
@@ -43,4 +43,4 @@ def _work(job: Job, vms: tuple[str, ...], seconds: int) -> Work:
     if not (todo := job.ask(leader, on_node.plan, vms, seconds)):
         return Work(notes=todo.notes)
     act = partial(job.ask, leader, on_node.apply, vms, seconds)
-    return Work([Step(todo, act, f"{'suspending' if seconds else 'resuming'} the checks")])
+    return Work([JobStep(todo, act, f"{'suspending' if seconds else 'resuming'} the checks")])

@@ -9,7 +9,7 @@ from kvmha.core import printable
 from kvmha.core.errors import Refused
 from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.clone import on_node
@@ -59,4 +59,4 @@ def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     if hosts := job.snapshot.hosts(request.to):
         text = f"a VM {request.to} runs on {hosts[0]} already"
         raise Refused(text, hint="choose another name with to=NAME")
-    return Work([Step(seen.plan, copy, f"{request.vm}: cloning on {node}")], closing=closing)
+    return Work([JobStep(seen.plan, copy, f"{request.vm}: cloning on {node}")], closing=closing)

@@ -56,7 +56,7 @@ class Request:
 
 
 @immutable
-class Record:
+class CloneRecord:
     """``.clone.json``: the VM with this ``entry`` was copied from ``vm`` at ``time``."""
 
     vm: str
@@ -111,15 +111,15 @@ def abandon(here: NodeContext, vm: str) -> Plan:
     return Plan()
 
 
-def read_record(folder: Path) -> Record | None:
+def read_record(folder: Path) -> CloneRecord | None:
     """Return the record of the clone in ``folder``, if it is one."""
-    return records.parse(Record, files.read(folder / _RECORD), folder / _RECORD)
+    return records.parse(CloneRecord, files.read(folder / _RECORD), folder / _RECORD)
 
 
 def _make(here: NodeContext, task: Task, request: Request, folder: Path) -> Outcome:
     original, new = _survey(here, request, folder)
     draft = folder.with_name(_draft_name(request.vm))
-    record = Record(request.vm, request.snapshot, time.time(), new.entry)
+    record = CloneRecord(request.vm, request.snapshot, time.time(), new.entry)
     try:
         files.make_folder(draft)
         with original.opened() as instant, task.keeping_room(draft, _home(here, request.vm)):

@@ -10,7 +10,7 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
@@ -62,7 +62,7 @@ def _work(job: Job, vms: Sequence[str]) -> Work:
     )
 
 
-def _step(job: Job, vm: str) -> Step:
+def _step(job: Job, vm: str) -> JobStep:
     """Return the deletion by the node that sees most of the files."""
     plans = job.ask_each(job.master.in_service(job.cluster), plan_deletion, vm)
     node = max(plans, key=lambda node: len(plans[node].changes))
@@ -72,7 +72,7 @@ def _step(job: Job, vm: str) -> Step:
         job.announce(plans[node])
         return job.ask(node, delete_files, vm, plans[node].digest)
 
-    return Step(plans[node], delete)
+    return JobStep(plans[node], delete)
 
 
 def _deleted(job: Job) -> dict[str, float]:

@@ -10,7 +10,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.schema.written import yaml_line
 from kvmha.observing.facts.aspects import BASIC
@@ -78,7 +78,7 @@ def _work(
     warnings = [] if request.uses_v2v else [desired.unchanged(survey.machine)]
     plan = desired.plan(survey, uses_v2v=request.uses_v2v)
     return Work(
-        [Step(plan, convert, f"{survey.name}: importing on {node}")],
+        [JobStep(plan, convert, f"{survey.name}: importing on {node}")],
         notes=[*hardware, *warnings],
         closing=lambda: [*warnings, *closing()],
     )

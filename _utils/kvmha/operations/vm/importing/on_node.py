@@ -30,7 +30,7 @@ _COPIES = "copies"  # in the unfinished folder: the disks as the source has them
 
 
 @immutable
-class Record:
+class ImportRecord:
     """Which files a folder was made from, and in the end what its guest has drivers for.
 
     ``uuid`` is that of the source, if this VM has it.
@@ -81,7 +81,7 @@ def convert(here: NodeContext, request: Request, stamp: str) -> Survey:
 
 def _make(reader: Reader, seen: Survey, *, uses_v2v: bool) -> Drivers:
     here, task, machine, folder = reader.here, reader.task, seen.machine, Path(seen.folder)
-    draft, record = _draft(folder), Record(reader.path, seen.stamp, uuid=machine.uuid)
+    draft, record = _draft(folder), ImportRecord(reader.path, seen.stamp, uuid=machine.uuid)
     if not seen.copied:
         files.remove_folder(draft)
     for path in _leftovers(draft, seen.copied):
@@ -204,11 +204,11 @@ def _draft(folder: Path) -> Path:
     return folder.with_name(f".{folder.name}.import")
 
 
-def _read(folder: Path) -> Record | None:
+def _read(folder: Path) -> ImportRecord | None:
     text = files.read(folder / _RECORD) if folder.is_dir() else None
     hint = "import under another name: name=NAME"
-    return records.parse(Record, text, folder / _RECORD, hint=hint)
+    return records.parse(ImportRecord, text, folder / _RECORD, hint=hint)
 
 
-def _write(folder: Path, record: Record) -> None:
+def _write(folder: Path, record: ImportRecord) -> None:
     files.write(folder / _RECORD, records.text_of(record))

@@ -11,7 +11,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Plan
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect, Tasks
 from kvmha.operations.vm.migration.on_master import failing_moves
@@ -74,7 +74,7 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
         return done
 
     return Work(
-        [Step(todo, act, f"moving {', '.join(vms)} to {to}")],
+        [JobStep(todo, act, f"moving {', '.join(vms)} to {to}")],
         confirm=",".join(todo.interrupted),
         effect=f"restarts {', '.join(todo.interrupted)}",
         notes=[f"the minion of {host} does not respond: only {to} was checked" for host in unheard],

@@ -10,7 +10,7 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.plan import Plan
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm.migration.on_master import failing_moves
@@ -55,7 +55,7 @@ def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
     if not todo:
         return Work(notes=[f"{vm} is stopped already" for vm in vms])
     return Work(
-        [Step(todo, act, f"stopping {names}")],
+        [JobStep(todo, act, f"stopping {names}")],
         confirm=",".join(vms) if todo.disruption else "",
         effect=f"{'cuts the power of' if force else 'stops'} {names}",
     )
@@ -76,14 +76,14 @@ def start(
     )
 
 
-def _resume(job: Job, vm: str) -> Step | None:
+def _resume(job: Job, vm: str) -> JobStep | None:
     """Return the step that lets ``vm`` go on, if it is paused or asleep."""
     hosts = job.snapshot.hosts(vm)
     if not hosts or hosts != job.snapshot.paused(vm):
         return None
     if not (todo := job.ask(hosts[0], resume.plan_resume, vm)):
         return None
-    return Step(todo, lambda: job.ask(hosts[0], resume.resume, vm), f"resuming {vm}")
+    return JobStep(todo, lambda: job.ask(hosts[0], resume.resume, vm), f"resuming {vm}")
 
 
 def _start(job: Job, vms: tuple[str, ...]) -> Work:
@@ -106,7 +106,7 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
         return job.ask(leader, vm_power.start, others, todo)
 
     return Work(
-        [Step(todo, act, f"starting {', '.join(vms)}"), *resumes.values()],
+        [JobStep(todo, act, f"starting {', '.join(vms)}"), *resumes.values()],
         confirm=",".join(todo.interrupted),
         effect=f"interrupts {', '.join(todo.interrupted)}",
     )

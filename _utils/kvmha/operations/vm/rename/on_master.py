@@ -9,7 +9,7 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Aspect
@@ -52,7 +52,7 @@ def _work(job: Job, vm: Vm) -> Work:
     others = [name for name in todo.interrupted if name not in (vm.name, *vm.former_names)]
     restarts = f", and restarts {', '.join(todo.interrupted)}" if todo.interrupted else ""
     return Work(
-        [Step(todo, act, if_failed=f"{vm.name} may be down")],
+        [JobStep(todo, act, if_failed=f"{vm.name} may be down")],
         confirm=",".join([vm.name, *others]),
         effect=f"renames {todo.changes[0].old} to {vm.name}{restarts}",
         closing=lambda: [rest],

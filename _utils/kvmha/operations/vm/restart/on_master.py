@@ -11,7 +11,7 @@ from kvmha.core.errors import texts
 from kvmha.core.plan import Plan
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, preview, run
+from kvmha.jobs.runner import JobStep, Work, preview, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.migration.starts import failing_restarts
@@ -70,7 +70,7 @@ def _work(job: Job, vms: Sequence[str], to: str, force: bool) -> Work:
     )
 
 
-def _step(job: Job, vm: str, to: str, force: bool) -> Step:
+def _step(job: Job, vm: str, to: str, force: bool) -> JobStep:
     node = job.node_for(vm)  # its host can read its domain XML
     todo = job.ask(node, plan_restart, vm, to, force)
 
@@ -82,4 +82,4 @@ def _step(job: Job, vm: str, to: str, force: bool) -> Step:
         job.find_power_cuts(everywhere if len(todo.interrupted) > 1 else [node])
         return done
 
-    return Step(todo, act, if_failed=f"{vm} may be down")
+    return JobStep(todo, act, if_failed=f"{vm} may be down")

@@ -11,7 +11,7 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.job import Job, refuse
-from kvmha.jobs.runner import Step, Work, command_line, run
+from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.restore import on_node
@@ -62,7 +62,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     command = ("restore_vm", *request.words())
     consent = f" confirm={name} allow='{{data_loss: [{name}]}}'" if todo.disruption else ""
     return Work(
-        [Step(todo, restore)],
+        [JobStep(todo, restore)],
         confirm=name if todo.disruption else "",
         effect=f"replaces the data of {name} with backup {request.backup}",
         command=command,

@@ -18,9 +18,9 @@ from kvmha.jobs.runner import command_line
 from kvmha.operations.vm.restore import stop
 from kvmha.operations.vm.restore.survey import (
     Destination,
-    Record,
     Request,
     Restore,
+    RestoreRecord,
     record_path,
     refuse_small,
     require_room,
@@ -112,7 +112,7 @@ def _replace(here: NodeContext, task: Task, work: Restore, stopping: Plan | None
     cdrom_boot.withdraw(work.folder)
     if work.vm.install.is_wanted:  # a deployment would repeat an installation that was begun
         note_install(here.cluster, work.vm, FINISHED)
-    record = Record(work.before.xml, starts, backup=work.backup.name, time=time.time())
+    record = RestoreRecord(work.before.xml, starts, backup=work.backup.name, time=time.time())
     if work.entry:
         record = replace(record, result=work.result(), entry=entry_note(work.entry))
     _write_record(work, record)
@@ -271,6 +271,6 @@ def _remove_drafts(work: Restore) -> None:
     files.remove_folder(work.folder / FIRMWARE_DRAFT)
 
 
-def _write_record(work: Restore, record: Record) -> None:
+def _write_record(work: Restore, record: RestoreRecord) -> None:
     text = records.text_of(record)
     files.write(record_path(work.folder), text, mode=0o600)

@@ -58,7 +58,7 @@ class Request:
 
 
 @immutable
-class Record:
+class RestoreRecord:
     """``.restore.json``: the domain ``xml`` that the VM had before, and whether it ``starts``.
 
     The last restore that finished was of ``backup``, at ``time``. A VM that is not in the pillar
@@ -107,7 +107,7 @@ class Restore:
     folder: Path
     xml: str
     disks: tuple[Destination, ...]
-    before: Record
+    before: RestoreRecord
     entry: Mapping[str, Any]
     left_out: tuple[str, ...]
 
@@ -199,14 +199,14 @@ def xml_path(folder: Path) -> Path:
 
 
 def record_path(folder: Path) -> Path:
-    """Return the ``Record`` in the folder of a VM."""
+    """Return the ``RestoreRecord`` in the folder of a VM."""
     return folder / ".restore.json"
 
 
-def read_record(folder: Path) -> Record:
+def read_record(folder: Path) -> RestoreRecord:
     """Return the record of the last restore; raise KvmhaError if it is damaged."""
     path = record_path(folder)
-    return records.parse(Record, files.read(path), path) or Record()
+    return records.parse(RestoreRecord, files.read(path), path) or RestoreRecord()
 
 
 def refuse_small(disk: Destination) -> None:
@@ -231,10 +231,10 @@ def _allocated(path: Path) -> int:
     return path.stat().st_blocks * values.SECTOR if path.exists() else 0
 
 
-def _before(folder: Path) -> Record:
+def _before(folder: Path) -> RestoreRecord:
     text, record = files.read(xml_path(folder)) or "", read_record(folder)
     if not text or domain.is_unfinished(text):
-        return Record(record.xml if text else "", record.starts)
+        return RestoreRecord(record.xml if text else "", record.starts)
     return replace(record, xml=text)
 
 

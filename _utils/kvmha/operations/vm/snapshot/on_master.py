@@ -13,7 +13,7 @@ from kvmha.core.plan import Plan
 from kvmha.core.printable import table
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import Step, Work, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.snapshot import on_node
@@ -144,4 +144,6 @@ def _reader(job: Job) -> str:
 def _work(todo: Plan, act: Callable[[], Plan], title: str) -> Work:
     if not todo:
         return Work(notes=todo.notes)
-    return Work([Step(todo, lambda: Plan(todo.changes, notes=(*todo.notes, *act().notes)), title)])
+    return Work(
+        [JobStep(todo, lambda: Plan(todo.changes, notes=(*todo.notes, *act().notes)), title)]
+    )

@@ -18,7 +18,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm.move import on_node as vm_move
 from kvmha.operations.vm.tasks import on_node
 from kvmha.stack.node_calls import vm_named, vms_named
-from kvmha.stack.vms.files.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, Record
+from kvmha.stack.vms.files.tasks.record import CLONE, INSTALLATION, INTERRUPTED, RUNNING, TaskRecord
 
 _COLUMNS = ("VM", "task", "node", "user", "began", "state", "")
 _ANY = Focus(any_node=True)
@@ -29,7 +29,7 @@ class _Found(NamedTuple):
 
     reader: str
     mount: str
-    task: Record
+    task: TaskRecord
 
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
@@ -44,7 +44,7 @@ def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
 
 def text(answer: Mapping[str, Any]) -> str:
     """Return what ``listing`` has returned as a table."""
-    rows = [_row(serialize.from_dict(Record, it), answer["time"]) for it in answer["tasks"]]
+    rows = [_row(serialize.from_dict(TaskRecord, it), answer["time"]) for it in answer["tasks"]]
     lines = table([_COLUMNS, *rows]) if rows else ["There are no tasks."]
     return "\n".join([*lines, *answer["notes"]])
 
@@ -127,7 +127,7 @@ def _read(job: Job, vms: Sequence[str]) -> tuple[list[_Found], list[str]]:
     return found, notes
 
 
-def _row(task: Record, now: float) -> tuple[str, ...]:
+def _row(task: TaskRecord, now: float) -> tuple[str, ...]:
     state = f"{task.state} after {age(task.ended - task.began)}" if task.ended else task.state
     detail = _progress(task) if task.state == RUNNING else task.outcome
     what, began = f"{task.kind} {task.subject}".strip(), f"{age(max(now - task.began, 0))} ago"
@@ -135,5 +135,5 @@ def _row(task: Record, now: float) -> tuple[str, ...]:
     return tuple(map(printable.line, cells))
 
 
-def _progress(task: Record) -> str:
+def _progress(task: TaskRecord) -> str:
     return f"{task.stage or 'beginning'}{f': {task.percent} %' if task.percent else ''}"

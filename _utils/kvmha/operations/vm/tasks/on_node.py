@@ -13,19 +13,19 @@ from kvmha.stack.storage import answers
 from kvmha.stack.vm_backup.backup_state import jobs
 from kvmha.stack.vm_backup.on_node import clean_up
 from kvmha.stack.vms.files.tasks import lock, tasks
-from kvmha.stack.vms.files.tasks.record import DONE, Record, busy, is_blocking
+from kvmha.stack.vms.files.tasks.record import DONE, TaskRecord, busy, is_blocking
 from kvmha.stack.vms.libvirt.client import Libvirt
 
 
 @looks
-def listed(here: NodeContext, mount: str) -> tuple[Record, ...]:
+def listed(here: NodeContext, mount: str) -> tuple[TaskRecord, ...]:
     """Return the tasks on the filesystem at ``mount``."""
     _require(here, mount)
     return tuple(tasks.listed(mount))
 
 
 @lasts
-def cancel(here: NodeContext, mount: str, task: Record) -> str:
+def cancel(here: NodeContext, mount: str, task: TaskRecord) -> str:
     """End ``task``, wait for that, and return a note; raise KvmhaError if it was too late."""
     lock.end(_folder(here, mount, task.vm), task.job, "by kvmha.cancel")
     same = (it for it in tasks.listed(mount) if (it.vm, it.kind) == (task.vm, task.kind))

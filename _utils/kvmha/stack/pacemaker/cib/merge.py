@@ -15,7 +15,7 @@ from typing import Any
 from kvmha.core import xml_text
 from kvmha.core.errors import InvalidInput
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.plan import Action, Change
 from kvmha.core.secrets import without_values
 from kvmha.stack.pacemaker.cib import ids, room, watchdog_wait, xml
@@ -59,7 +59,7 @@ def edit(text: str, desired: DesiredCib) -> tuple[str, tuple[Change, ...], tuple
     return result.text, result.changes, result.notes
 
 
-@once_per_look
+@cached_query
 def merge(text: str, desired: DesiredCib) -> MergeResult:
     """Return the CIB in ``text`` with ``desired`` in it, what that changed, and notes.
 

@@ -27,7 +27,7 @@ _PATH = "source/@*[name()='file' or name()='dev']"
 
 
 @immutable
-class Step:
+class LiveChange:
     """How ``change`` is made: a command of virsh with what follows the domain's name.
 
     ``part`` is the device or element that changes, ``xml`` the device that comes, goes or changes.
@@ -50,7 +50,7 @@ class Step:
 class Live:
     """What can be done to a running domain, and what it then still is not."""
 
-    steps: tuple[Step, ...] = ()
+    steps: tuple[LiveChange, ...] = ()
     rest: tuple[Change, ...] = ()
 
     @property
@@ -93,7 +93,7 @@ def live(
     loss = Disruption.RELOAD if on_request else Disruption.RESOURCE_RESTART
     steps = []
 
-    def take(step: Step) -> bool:
+    def take(step: LiveChange) -> bool:
         if step.key not in refused:
             address = f"domain:{name}:live:{step.change.address}"
             steps.append(replace(step, change=replace(step.change, address=address)))
@@ -117,8 +117,8 @@ def live(
 def record(
     running: domain.Element,
     desired: domain.Element,
-    done: Collection[Step],
-    refused: Collection[Step] = (),
+    done: Collection[LiveChange],
+    refused: Collection[LiveChange] = (),
 ) -> str:
     """Return the metadata that tells the next plan what is ours in ``running`` after ``done``.
 
@@ -137,7 +137,7 @@ def record(
     return merge.marker(names, memory, keys | {step.key for step in refused})
 
 
-_Take = Callable[[Step], bool]  # adds a step; False if the domain has refused it before
+_Take = Callable[[LiveChange], bool]  # adds a step; False if the domain has refused it before
 
 
 def _memory(after: domain.Element, desired: domain.Element, take: _Take) -> None:
@@ -145,7 +145,7 @@ def _memory(after: domain.Element, desired: domain.Element, take: _Take) -> None
     has_balloon = after.xpath("devices/memballoon[not(@model='none')]")
     if want != have and has_balloon and 0 < want <= _size(after, "memory"):
         change = _change("currentMemory", values.size(have), values.size(want))
-        if take(Step(change, "currentMemory", "setmem", (str(want // 1024),))):
+        if take(LiveChange(change, "currentMemory", "setmem", (str(want // 1024),))):
             have = want
     if want and want == have:
         _set_size(after, want)
@@ -162,7 +162,9 @@ def _processors(after: domain.Element, desired: domain.Element, take: _Take) -> 
     most, have = int(vcpu.text or 1), int(vcpu.get("current") or vcpu.text or 1)
     least = have - len(after.xpath(_REMOVABLE))
     want = int(desired_vcpu.get("current") or desired_vcpu.text or 1)
-    step = Step(_change("vcpu@current", str(have), str(want)), "vcpu", SET_VCPUS, (str(want),))
+    step = LiveChange(
+        _change("vcpu@current", str(have), str(want)), "vcpu", SET_VCPUS, (str(want),)
+    )
     if want == have or (least <= want <= most and take(step)):
         vcpu.attrib.pop("current", None)
         if "current" in desired_vcpu.attrib:
@@ -178,7 +180,7 @@ def _unplug(after: domain.Element, desired: domain.Element, take: _Take, loss: D
         elif name in leaving and not is_needed:
             old = domain.describe(defaults.lasting(after), name)
             change = Change(Action.DELETE, name, old, None, loss)
-            if take(Step(change, name, DETACH, xml=_text(device))):
+            if take(LiveChange(change, name, DETACH, xml=_text(device))):
                 after.find("devices").remove(device)
 
 
@@ -189,14 +191,14 @@ def _plug(after: domain.Element, desired: domain.Element, take: _Take) -> None:
         if pci.fits(after, device) and not lacks_bus:
             new = domain.describe(desired, name)
             change = Change(Action.CREATE, name, None, new, Disruption.RELOAD)
-            if take(Step(change, name, ATTACH, xml=_text(device))):
+            if take(LiveChange(change, name, ATTACH, xml=_text(device))):
                 after.find("devices").append(copy.deepcopy(device))
 
 
 def _update(update: updates.Update, take: _Take) -> None:
     change = _change(update.name, update.old, update.new)
     if update.old == update.new or take(
-        Step(change, update.name, UPDATE, xml=_text(update.wanted))
+        LiveChange(change, update.name, UPDATE, xml=_text(update.wanted))
     ):
         update.running.getparent().replace(update.running, update.wanted)
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from kvmha.core import files, records
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.model.vms import Vm
 from kvmha.stack.vms.domain import format as domain_format
@@ -18,7 +18,7 @@ from kvmha.stack.vms.files.format_catalogue import Catalogue, Usage
 _SECTOR = 512  # the unit of st_blocks
 
 
-@once_per_look
+@cached_query
 def names(cluster: ClusterSpec, vm: Vm) -> tuple[str, ...]:
     """Return the snapshots of ``vm``, oldest first, with one that is being created or deleted."""
     return tuple(saved.name for saved in read(cluster, vm).snapshots)

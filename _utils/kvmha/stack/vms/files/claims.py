@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.memo import derived, once_per_look
+from kvmha.core.memo import cached_query, derived
 from kvmha.core.plan import Plan
 from kvmha.core.xml_text import select
 from kvmha.model.cluster import ClusterSpec, xml_path
@@ -142,18 +142,18 @@ def _claims(spec: ClusterSpec, root: domain.Element) -> Iterator[_Claim]:
             yield _Claim(_DISK, overlays.base_of(path), bool(select(disk, _SHARED)))
 
 
-@once_per_look
+@cached_query
 def _listed(spec: ClusterSpec) -> dict[str, Vm]:
     return {vm.name: vm for vm in spec.vms}
 
 
-@once_per_look
+@cached_query
 def _folders(spec: ClusterSpec) -> list[str]:
     mounts = (Path(it.mount) for it in spec.storage.filesystems if host.type_at(it.mount))
     return sorted(str(it) for mount in mounts for it in mount.glob("[!.]*"))
 
 
-@once_per_look
+@cached_query
 def _renames(spec: ClusterSpec) -> list[names.Rename]:
     found = []
     for folder in _folders(spec):
@@ -162,7 +162,7 @@ def _renames(spec: ClusterSpec) -> list[names.Rename]:
     return [it for it in found if it]
 
 
-@once_per_look
+@cached_query
 def _owners(spec: ClusterSpec) -> list[_Owner]:
     """Return the VMs that have a folder or a resource."""
     paths = {f"{folder}/{folder.rpartition('/')[2]}.xml" for folder in _folders(spec)}

@@ -17,7 +17,7 @@ from kvmha.core import files, values
 from kvmha.core.allowance import GROW
 from kvmha.core.errors import KvmhaError, UnsafePath
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.runner import Runner
 from kvmha.stack.host import room
 from kvmha.stack.vms.domain.format_image import (
@@ -50,7 +50,7 @@ def _ignore_progress(_percent: int) -> None:
     """Take percents that nobody wants to hear."""
 
 
-@once_per_look
+@cached_query
 def inspect(path: str | Path, *, format: str = "") -> Image | None:
     """Return the format and virtual size of the image at ``path``, None if there is none.
 

@@ -13,7 +13,7 @@ from posixpath import basename
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import derived, once_per_look
+from kvmha.core.memo import cached_query, derived
 from kvmha.core.xml_text import select
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.model.vms import Vm
@@ -53,7 +53,7 @@ class Copy:
         return self.format != overlays.format_of(self.stored)
 
 
-@once_per_look
+@cached_query
 def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
     """Return ``vm`` with its disks as they are now, so that nobody makes new ones for them."""
     pairs = _pairs(spec, vm, _root(spec, vm))
@@ -127,7 +127,7 @@ def _name_for(file: str, format: str) -> str:
     return stem(file) if file.endswith(f".{format}") else f"{stem(file)}.{format}"
 
 
-@once_per_look
+@cached_query
 def read_xml(path: str) -> str | None:
     """Return the text of the domain XML at ``path``, or None."""
     return files.read(path)

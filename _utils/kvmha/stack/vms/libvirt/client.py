@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from kvmha.core import files, xml_text
 from kvmha.core.errors import CommandFailed
 from kvmha.core.immutable import immutable
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.runner import Runner
 from kvmha.stack.vms.domain.format import NAMESPACE
 from kvmha.stack.vms.libvirt import format_virsh
@@ -204,7 +204,7 @@ class Libvirt:
         domain = self._cached_domains().get(name)
         return domain is not None and domain.active
 
-    @once_per_look
+    @cached_query
     def _cached_domains(self) -> dict[str, Domain]:
         return self.domains()
 
@@ -269,7 +269,7 @@ class Libvirt:
         """Return the CPU models that libvirt has a name for."""
         return self._ask(("cpu-models", arch), lambda it: it.getCPUModelNames(arch), str.split)
 
-    @once_per_look
+    @cached_query
     def qemu_devices(self, arch: str) -> tuple[str, set[str]]:
         """Return the path of the default QEMU for ``arch``, and its names for devices."""
         text = self._ask(("capabilities",), lambda it: str(it.getCapabilities()), str)

@@ -13,7 +13,7 @@ import pytest
 from benchmarks.vms_inside import document
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
-from kvmha.core.memo import one_look
+from kvmha.core.memo import query_cache
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import from_dict, to_dict
@@ -326,7 +326,7 @@ def test_of_300_vms_only_a_changed_one_costs_a_call(site, tmp_path):
 
     def changed_and_programs():
         spec = load(data)
-        with one_look():
+        with query_cache():
             plans = [definition.plan(site.runner, MINION, spec, vm, live=False) for vm in spec.vms]
         return sum(map(bool, plans)), site.runner.started
 

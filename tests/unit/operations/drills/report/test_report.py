@@ -20,7 +20,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.observing.views.page import geometry, palette, shapes, wording
 from kvmha.operations.drills import report, store
-from kvmha.operations.drills.record import Breach, Record, StepRecord
+from kvmha.operations.drills.record import Breach, DrillRecord, StepRecord
 from kvmha.operations.drills.report import facts, junit, lanes, page
 from kvmha.operations.drills.report import text as report_text
 from kvmha.stack.corosync.quorum import Outcome, Partition
@@ -90,7 +90,7 @@ STATES = {"running", "passed", "broken", "failed", "interrupted", "as predicted"
 
 @every
 def test_words_of_others_stay_words(name):
-    record = from_dict(Record, poisoned(to_dict(RECORDS[name]())))
+    record = from_dict(DrillRecord, poisoned(to_dict(RECORDS[name]())))
     html = report.html(record)
     document = lxml.html.document_fromstring(html)
     clean = lxml.html.document_fromstring(report.html(RECORDS[name]()))
@@ -216,7 +216,7 @@ def test_an_outcome_comes_as_far_as_nodes_answer():
 
 
 def test_records_that_stopped_early_or_saw_nonsense_have_reports():
-    nothing = Record("x-1", "x", "", "c", "2026-11-27T19:00:00Z", 0.0, "interrupted", True)
+    nothing = DrillRecord("x-1", "x", "", "c", "2026-11-27T19:00:00Z", 0.0, "interrupted", True)
     many = tuple(f"n{n}" for n in range(9))
     alone = look(many, [(name,) for name in many], {}, cuts=[("n1", "n2"), ("n1", "gone")])
     odd = tuple(

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from kvmha.core import files, values
 from kvmha.core.errors import CommandFailed, KvmhaError, Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.plan import Plan, restart_command
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
@@ -48,7 +48,7 @@ from kvmha.stack.vms.files.tasks.lock import unless_busy
 from kvmha.stack.vms.files.tasks.record import INSTALLATION
 from kvmha.stack.vms.libvirt.client import Libvirt
 
-_Planned = tuple[Plan, domain.Observed, tuple[domain_live.Step, ...]]
+_Planned = tuple[Plan, domain.Observed, tuple[domain_live.LiveChange, ...]]
 
 
 def pending(
@@ -189,7 +189,7 @@ def _is_deferred(minion: Minion, vm: Vm, observed: domain.Observed) -> bool:
 
 
 def _change_running(
-    runner: Runner, cluster: ClusterSpec, vm: Vm, steps: tuple[domain_live.Step, ...]
+    runner: Runner, cluster: ClusterSpec, vm: Vm, steps: tuple[domain_live.LiveChange, ...]
 ) -> None:
     written = domain_format.parse(files.read(xml_path(cluster, vm)) or "")
     if refused := live_changes.carry_out(Libvirt(runner), vm.name, written, steps):
@@ -268,7 +268,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
     )
 
 
-@once_per_look
+@cached_query
 def _inspect(cluster: ClusterSpec, vm: Vm, disk: Disk) -> Image | None:
     """Return the file of ``disk``, with the size that the guest sees through its overlays."""
     path = disk_sources.path_of(cluster, vm, disk)

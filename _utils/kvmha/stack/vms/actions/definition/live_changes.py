@@ -19,7 +19,7 @@ from kvmha.stack.storage import answers
 from kvmha.stack.vms.actions.definition import vlans
 from kvmha.stack.vms.domain import desired as domain
 from kvmha.stack.vms.domain import format as domain_format
-from kvmha.stack.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, Step, live, record
+from kvmha.stack.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, LiveChange, live, record
 from kvmha.stack.vms.files import places, vm_disks
 from kvmha.stack.vms.files.tasks.lock import is_blocked
 from kvmha.stack.vms.libvirt.client import Libvirt
@@ -91,8 +91,8 @@ def apply(
 
 
 def carry_out(
-    libvirt: Libvirt, name: str, desired: domain_format.Element, steps: Sequence[Step]
-) -> dict[Step, str]:
+    libvirt: Libvirt, name: str, desired: domain_format.Element, steps: Sequence[LiveChange]
+) -> dict[LiveChange, str]:
     """Take ``steps`` in the running domain ``name``; return those that it refused, with the reason.
 
     A device is recorded before it is plugged, so that a killed run leaves none that is not ours.
@@ -105,7 +105,7 @@ def carry_out(
     return refused
 
 
-def _take(libvirt: Libvirt, name: str, step: Step) -> str:
+def _take(libvirt: Libvirt, name: str, step: LiveChange) -> str:
     """Return why ``step`` was refused; nothing if it is done.
 
     libvirt waits only 5 s for a guest. Then it reports success for a device, and fails for a vCPU.
@@ -121,7 +121,7 @@ def _take(libvirt: Libvirt, name: str, step: Step) -> str:
     return ""
 
 
-def _is_released(libvirt: Libvirt, name: str, step: Step) -> bool:
+def _is_released(libvirt: Libvirt, name: str, step: LiveChange) -> bool:
     def kept() -> str:
         root = _running(libvirt, name)
         has_count = root.xpath("string(vcpu/@current)") == step.change.new
@@ -191,7 +191,7 @@ def _apply(libvirt: Libvirt, cluster: ClusterSpec, vm: Vm, todo: Live, minion: s
     )
 
 
-def _outcome(step: Step, refused: Mapping[Step, str]) -> Change:
+def _outcome(step: LiveChange, refused: Mapping[LiveChange, str]) -> Change:
     if step not in refused:
         return step.change
     return Change(Action.RUN, step.change.address, None, "requested, but not applied")

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import Refused
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -92,7 +92,7 @@ def _filters(bridge: str) -> bool:
     return (files.read(NET / bridge / "bridge/vlan_filtering") or "").strip() == "1"
 
 
-@once_per_look
+@cached_query
 def _libvirt_version(runner: Runner) -> str:
     printed = Libvirt(runner).version() if Libvirt.is_installed() else ""
     return number[0] if (number := re.search(r"\d+(\.\d+)+", printed)) else ""

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from kvmha.core import files, printable
 from kvmha.core.errors import TimedOut
-from kvmha.core.memo import once_per_look
+from kvmha.core.memo import cached_query
 from kvmha.core.plan import Plan
 from kvmha.core.wait import eventually
 from kvmha.stack.history import caller
@@ -89,7 +89,7 @@ def is_blocked(folder: str) -> bool:
     return is_blocking(holder(folder))
 
 
-@once_per_look
+@cached_query
 def _cached_holder(folder: str) -> str:
     return holder(folder)
 

@@ -20,7 +20,7 @@ INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host
 
 
 @immutable
-class Record:
+class TaskRecord:
     """The latest task of its ``kind`` on ``vm``, at ``percent`` of its ``stage``.
 
     ``subject`` is the backup, snapshot or disk that it is about. ``outcome`` is its result or its

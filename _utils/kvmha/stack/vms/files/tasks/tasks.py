@@ -24,7 +24,7 @@ from kvmha.stack.vms.files.tasks.record import (
     GIVING_WAY,
     INTERRUPTED,
     RUNNING,
-    Record,
+    TaskRecord,
 )
 
 R = TypeVar("R")
@@ -34,7 +34,9 @@ _KEPT_SECONDS = 30 * 86_400  # for a record
 _LEAVING = Path("/run/kvmha/leaving")
 _LEAVING_SECONDS = 300  # by then the node is in standby
 _RECORDS = ".tasks"
-_ON_FAILURE: ContextVar[Callable[[Record], None]] = ContextVar("on_failure", default=lambda _: None)
+_ON_FAILURE: ContextVar[Callable[[TaskRecord], None]] = ContextVar(
+    "on_failure", default=lambda _: None
+)
 
 
 class Cancelled(Refused):
@@ -44,7 +46,7 @@ class Cancelled(Refused):
 class Task:
     """The work calls ``advance`` or ``check`` about every second; these raise to end it."""
 
-    def __init__(self, folder: str, record: Record, tell: Callable[[str], None]) -> None:
+    def __init__(self, folder: str, record: TaskRecord, tell: Callable[[str], None]) -> None:
         self.record, self._folder, self._tell = record, folder, tell
         self._guards: list[Callable[[], None]] = []
         self._position, self._may_cancel = ("", 0), True
@@ -129,7 +131,7 @@ class Task:
         """Give the result that is listed when the task has ended."""
         self.record = replace(self.record, outcome=outcome)
 
-    def write(self, record: Record) -> None:
+    def write(self, record: TaskRecord) -> None:
         """Replace the record. A full filesystem does not end the task that may make room."""
         self.record = record
         with suppress(KvmhaError, OSError):
@@ -141,7 +143,9 @@ def running(
     folder: str, kind: str, node: str, tell: Callable[[str], None], subject: str = ""
 ) -> Iterator[Task]:
     """Lock the VM of ``folder``, which need not exist, and record how the block ends."""
-    record = Record(Path(folder).name, kind, node, time.time(), subject, user=caller.current().user)
+    record = TaskRecord(
+        Path(folder).name, kind, node, time.time(), subject, user=caller.current().user
+    )
     if kind in GIVING_WAY and (reason := _ended_since(record.began - _LEAVING_SECONDS)):
         text = f"the tasks on {node} have just been cancelled {reason}"
         raise Refused(text, hint=f"repeat the {kind} in five minutes")
@@ -165,7 +169,7 @@ def running(
 
 
 @contextmanager
-def watched(on_failure: Callable[[Record], None]) -> Iterator[None]:
+def watched(on_failure: Callable[[TaskRecord], None]) -> Iterator[None]:
     """Call ``on_failure`` for each task that fails during the block."""
     token = _ON_FAILURE.set(on_failure)
     try:
@@ -194,7 +198,7 @@ def _ended_since(moment: float) -> str:
     return ""
 
 
-def listed(mount: str) -> Iterator[Record]:
+def listed(mount: str) -> Iterator[TaskRecord]:
     """Yield the tasks on a filesystem; one that has lost its lock is interrupted."""
     for path in sorted(Path(mount, _RECORDS).glob("*.json")):
         record = _read(path)
@@ -215,13 +219,13 @@ def _forget_old(folder: Path) -> None:
                 files.remove(path)
 
 
-def latest(folder: str, kind: str) -> Record | None:
+def latest(folder: str, kind: str) -> TaskRecord | None:
     """Return the latest task of ``kind`` on the VM of ``folder``, as it was recorded."""
     return _read(_path(folder, kind))
 
 
-def _read(path: Path) -> Record | None:
-    return records.parse_cache(Record, files.read(path), path)
+def _read(path: Path) -> TaskRecord | None:
+    return records.parse_cache(TaskRecord, files.read(path), path)
 
 
 def _path(folder: str, kind: str) -> Path:
