@@ -11,7 +11,7 @@ from tests.long.upgrading import deploy_release, lives, upgrade
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
-COMMITS = {"1.0.0": "1e032b12", "1.1.0": "984f7f85"}
+COMMITS = {"1.0.0": "1e032b12", "1.1.0": "984f7f85", "1.2.0": "18b8da03"}
 # Words of the CIB, by the last release that lacks them.
 NEW = {
     "1.0.0": {'on-fail="block"', "location-keep-vms", "migration-limit", "kvmha-retry"}
@@ -88,6 +88,7 @@ def test_the_upgrade_brings_agents_and_settings_and_restarts_no_vm(story, versio
     upgrade(story, release)
     assert present() == new
     assert story.deploy()["changes"] == 0
+    assert not story.succeeds(story.nodes[0].name, "cd /srv/vmstore/.virtlockd; touch a; rm a")
     print(f"QEMU before: {before}, after: {lives(story)}")
     assert lives(story) == before
 

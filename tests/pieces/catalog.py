@@ -76,8 +76,9 @@ CORE = (
     Piece("drills", "disk leases; drills that cut links and fence",
           live(migration=["second_start", "by_virtlockd"], drills=["[partition3]", "[isolate]"]),
           _BREADTH),
-    Piece("upgrade", "upgrades from 1.1.0 and 0.1.0 by the manual restart no VM",
-          live(upgrade_with_backups=["[1.1.0]"]), _OF_A_RELEASE, then=[
+    Piece("upgrade", "upgrades from 1.2.0, 1.1.0 and 0.1.0 by the manual restart no VM",
+          live(upgrade_with_backups=["[1.2.0]"]), _OF_A_RELEASE, then=[
+        Part(live(upgrade_with_backups=["[1.1.0]"]), _OF_A_RELEASE),
         Part(live(upgrade=REST),
              Site(pillars.on_storage(["lun1"], ["ocfs1", "gfs1", "vol1"]), deployed=False)),
     ]),
