@@ -14,6 +14,7 @@ WITHOUT_PARSER = {
     "stack/notifications/format_message.py",  # only writes
     "stack/vm_backup/format_records.py",  # the classes of a JSON record
     "stack/vms/files/format_catalogue.py",  # the classes of a JSON record
+    "stack/disks/format_written.py",  # the class of a JSON record
 }
 
 

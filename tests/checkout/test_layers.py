@@ -39,7 +39,7 @@ WITH_IO = {
     """,
     "operations/drills": "orders salt_backend store",
     "operations/steps": """
-        cluster_wide_changes former_nodes former_nodes_handler layout node_plan state_runs
+        cluster_wide_changes former_nodes layout node_plan state_runs
         surveying
     """,
     "operations/storage": "filesystem_check filesystem_removal",
