@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.runner import Runner
-from kvmha.core.values import milliseconds
+from kvmha.core.values import parse_duration
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import disruptive, own_path, user_errors
 from kvmha.jobs.salt_adapter.step_context import step_context
@@ -133,7 +133,7 @@ def apply(  # noqa: PLR0917 - Salt fills arguments by their names
 
         salt ha-host1 pacemaker.apply part=fencing
     """
-    seconds, path = milliseconds(settle, unit="s") / 1000, own_path(__opts__, cib_file)
+    seconds, path = parse_duration(settle, unit="s").total_seconds(), own_path(__opts__, cib_file)
     cib = handlers.cib.Cib(_here(spec), part, cib_file=path, shorten_wait=shorten_wait)
     done, left = cib.commit(expect, "data_loss" if allow is None else allow, seconds)
     return {**done.to_dict(), "left": left.to_dict()}

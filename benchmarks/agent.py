@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from datetime import timedelta
 from pathlib import Path
 from statistics import median
 from typing import Any
@@ -17,7 +18,7 @@ import yaml
 from benchmarks.figures import Target, table
 from kvmha.core import files
 from kvmha.core.runner import Runner
-from kvmha.core.values import MIB
+from kvmha.core.values import MIB, MILLISECOND, ZERO
 from kvmha.model.cluster import ClusterSpec, monitor_path, xml_path
 from kvmha.model.vms import Vm
 from kvmha.stack.pillar import load
@@ -99,11 +100,15 @@ def _node() -> Iterator[tuple[Runner, ClusterSpec]]:
             yield cluster_of_one.Inside(pid), spec
 
 
-def _action(spec: ClusterSpec, vm: Vm, action: str, interval: int = 0) -> str:
+def _action(spec: ClusterSpec, vm: Vm, action: str, interval: timedelta = ZERO) -> str:
     """Return the command with which Pacemaker runs ``action``."""
     resource = primitive(spec, vm)
     timeout = vm.start_timeout if action == "start" else vm.monitor_timeout
-    meta = {"timeout": timeout, "interval": interval, "on_node": "ha-host1"}
+    meta = {
+        "timeout": timeout // MILLISECOND,
+        "interval": interval // MILLISECOND,
+        "on_node": "ha-host1",
+    }
     values = {**resource.params[0].values, **{f"CRM_meta_{key}": meta[key] for key in meta}}
     words = " ".join(f"OCF_RESKEY_{key}={shlex.quote(str(values[key]))}" for key in values)
     return f"{words} OCF_RESOURCE_INSTANCE={resource.id} {FOLDER}/VirtualDomain {action}"

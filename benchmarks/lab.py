@@ -175,9 +175,9 @@ def _floor(results: Measured) -> dict[str, float]:
     spec = load(_pillar())
     derived = timeouts.derive(spec)
     return {
-        "token": derived.token / 1000,
-        "consensus": derived.consensus / 1000,
-        "msgwait": derived.msgwait / 1000,
+        "token": derived.token.total_seconds(),
+        "consensus": derived.consensus.total_seconds(),
+        "msgwait": derived.msgwait.total_seconds(),
         "guest start": statistics.median(results.starts),
     }
 

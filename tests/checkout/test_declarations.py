@@ -8,6 +8,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rules import RULES
 from kvmha.model.schema import kinds
 from kvmha.model.schema.fields import class_of, default_of, fields_of
+from kvmha.model.schema.written import written
 from kvmha.stack.pillar import load, validate  # noqa: F401 - registers the rules
 from scripts.pillar_page import example_line
 from tests.conftest import ROOT
@@ -50,8 +51,7 @@ def test_every_default_is_one_the_pillar_could_say(cls, name, meta):
     default = None if meta.required else default_of(cls, name)
     if meta.required or meta.of or meta.many or default in (None, ""):
         return
-    in_pillar = {"duration": f"{default}ms", "size": f"{default}B"}.get(meta.kind, default)
-    assert kinds.read(in_pillar, meta) == default
+    assert kinds.read(written(default, meta), meta) == default
 
 
 def skeleton(cls):

@@ -233,7 +233,7 @@ def _authorities(text):
 
 @target("value", file)
 def _values(text):
-    readers = (typed_values.milliseconds, typed_values.score, values.size_bytes, values.boolean)
+    readers = (typed_values.parse_duration, typed_values.score, values.size_bytes, values.boolean)
     for line in text.split("\n"):
         values.timestamp(line)
         assert values.canonical(values.canonical(line)) == values.canonical(line)

@@ -10,6 +10,7 @@ from itertools import combinations
 
 import pytest
 
+from kvmha.core.values import MILLISECOND
 from kvmha.core.wait import pause
 from kvmha.operations.cluster.network_work.on_node import CONSENSUS, END, UNIT
 from tests.cluster.storage_loss import boots, recover, reset_since
@@ -22,7 +23,9 @@ ANNOUNCE = "salt-run kvmha.network_work duration=1h confirm=alpha"
 def waiting_hosts(story):
     """Return the hosts that have the long timeout."""
     timeouts = story.everywhere("corosync-cmapctl -g runtime.config.totem.consensus")
-    return {name for name, text in timeouts.items() if text.endswith(f" {CONSENSUS}")}
+    return {
+        name for name, text in timeouts.items() if text.endswith(f" {CONSENSUS // MILLISECOND}")
+    }
 
 
 def end_on(story, names):
@@ -108,6 +111,6 @@ def test_hosts_with_different_timeouts_cost_no_other_host(story, announced):
     story.until(lambda: boots(story)[host] > before[host] + 1)
     seconds = time.monotonic() - returned
     print(f"# {host} was fenced {seconds:.0f} s after the network's return")
-    assert seconds < CONSENSUS / 1000
+    assert seconds < CONSENSUS.total_seconds()
     recover(story)
     assert boots(story) == before | {host: before[host] + 2}

@@ -7,6 +7,7 @@ import functools
 import types
 import typing
 from collections.abc import Collection, Mapping, Sequence
+from datetime import timedelta
 from enum import Enum, EnumMeta
 from typing import Any, TypeVar
 
@@ -27,6 +28,7 @@ _LISTS: dict[Any, type] = {
     set: set,
     frozenset: frozenset,
 }
+_MILLISECOND = timedelta(milliseconds=1)  # the unit of a duration in plain data
 _UNKNOWN = "?"  # the only key of an ``Unknown``: no field, VM or node has this name
 
 
@@ -43,6 +45,8 @@ def to_dict(value: Any) -> Any:
     if isinstance(value, (list, tuple, set, frozenset)):
         items = [to_dict(item) for item in value]
         return items if isinstance(value, (list, tuple)) else sorted(items, key=str)
+    if isinstance(value, timedelta):
+        value //= _MILLISECOND
     return value.value if isinstance(value, Enum) else value
 
 
@@ -93,6 +97,8 @@ def load(hint: Any, value: Any) -> Any:
         if not isinstance(value, _SCALARS[hint]):
             raise TypeError(f"{value!r} is not of type {hint.__name__}")
         return value
+    if hint is timedelta:
+        value = load(int, value) * _MILLISECOND
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if origin in (typing.Union, types.UnionType):
         return _one_of(args, value)

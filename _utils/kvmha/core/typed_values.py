@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from datetime import timedelta
 
 from kvmha.core import values
 from kvmha.core.errors import Problem
@@ -106,22 +107,22 @@ def problem(parameter: Parameter, text: str, place: str) -> Problem | None:
     return Problem(place, f"is not a valid {description}", f"for example {example}", "WRONG_KIND")
 
 
-def milliseconds(text: str) -> int:
-    """Return a duration in milliseconds; a bare number is in seconds, ISO 8601 is known too.
+def parse_duration(text: str) -> timedelta:
+    """Return a duration as Pacemaker reads it: a bare number is in seconds, ISO 8601 is known too.
 
     Raises ValueError for anything else.
     """
     match = _ISO_8601.fullmatch(text.strip().upper())
     if match and any(match.groups()):
         days, hours, minutes, seconds = (int(part or 0) for part in match.groups())
-        return (((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000
-    return values.milliseconds(text, unit="s")
+        return values.span(((days * 24 + hours) * 60 + minutes) * 60 + seconds, values.SECOND)
+    return values.parse_duration(text, unit="s")
 
 
-def duration_of(value: str | int | bool | None) -> int | None:
-    """Return what an option of Pacemaker's says in milliseconds; None where that is no duration."""
+def duration_of(value: str | int | bool | None) -> timedelta | None:
+    """Return the value of a Pacemaker option as a duration; None if it is not one."""
     try:
-        return None if value is None else milliseconds(str(value))
+        return None if value is None else parse_duration(str(value))
     except ValueError:
         return None
 
@@ -162,12 +163,12 @@ def _boolean(text: str) -> str:
 
 
 def _duration(text: str) -> str:
-    return f"{milliseconds(text)}ms"
+    return f"{parse_duration(text) // values.MILLISECOND}ms"
 
 
 def _timeout(text: str) -> str:
     """Every negative value is the same order: calculate it (stonith-watchdog-timeout)."""
-    return "-1" if text.startswith("-") and milliseconds(text[1:]) else _duration(text)
+    return "-1" if text.startswith("-") and parse_duration(text[1:]) else _duration(text)
 
 
 def _score(text: str) -> str:

@@ -5,8 +5,14 @@ from __future__ import annotations
 import difflib
 import re
 from collections.abc import Iterable
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 
+# A duration is a ``timedelta`` of whole milliseconds. ``time // SECOND`` is a count, rounded down.
+ZERO = timedelta(0)
+MILLISECOND = timedelta(milliseconds=1)
+SECOND = timedelta(seconds=1)
+MINUTE = timedelta(minutes=1)
+_LONGEST = timedelta(days=365_000)  # far enough below ``timedelta.max`` for sums of timeouts
 # The units of durations, in milliseconds.
 MS_PER = {
     "us": 0.001,
@@ -59,8 +65,8 @@ class NoUnit(ValueError):
     """A duration that is a bare number."""
 
 
-def milliseconds(text: str | int | float, *, unit: str | None = None) -> int:
-    """Return a duration such as ``5s``, ``500ms``, ``2min`` in milliseconds.
+def parse_duration(text: str | int | float, *, unit: str | None = None) -> timedelta:
+    """Return a duration such as ``5s``, ``500ms`` or ``2min``, rounded to milliseconds.
 
     ``unit`` is that of a bare number; None demands a written one, since corosync reads bare
     numbers as milliseconds and Pacemaker as seconds: NoUnit. ValueError for anything else.
@@ -71,19 +77,30 @@ def milliseconds(text: str | int | float, *, unit: str | None = None) -> int:
     suffix = match.group(2) or unit
     if suffix is None:
         if float(match.group(1)) == 0:
-            return 0
+            return ZERO
         raise NoUnit(f"{text!r} has no unit: write {text}s or {text}ms")
-    return round(float(match.group(1)) * MS_PER[suffix])
+    return span(round(float(match.group(1)) * MS_PER[suffix]), MILLISECOND)
 
 
-def duration(ms: int) -> str:
-    """Return milliseconds in the way a person writes them: ``5s``, ``1500ms``."""
-    return f"{ms // 1000}s" if ms % 1000 == 0 else f"{ms}ms"
+def span(count: int, unit: timedelta) -> timedelta:
+    """Return ``count`` times ``unit``, but at most a thousand years: input must not overflow."""
+    most = _LONGEST // unit
+    return max(-most, min(count, most)) * unit
 
 
-def whole_seconds(ms: int) -> int:
-    """Return milliseconds in whole seconds, rounded up: no timeout gets shorter than it was."""
-    return -(-ms // 1000)
+def duration(time: timedelta) -> str:
+    """Return ``time`` in the way a person writes it: ``5s``, ``1500ms``."""
+    return f"{time // MILLISECOND}ms" if time % SECOND else f"{time // SECOND}s"
+
+
+def whole_seconds(time: timedelta) -> int:
+    """Return ``time`` in whole seconds, rounded up: no timeout gets shorter than it was."""
+    return -(-time // SECOND)
+
+
+def rounded_down(time: timedelta, unit: timedelta) -> timedelta:
+    """Return ``time`` rounded down to a multiple of ``unit``."""
+    return time // unit * unit
 
 
 def timestamp(text: str | None) -> float | None:

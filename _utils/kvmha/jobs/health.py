@@ -30,7 +30,7 @@ def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) ->
     """Return ``timeout`` and ``interval`` in seconds, and ``waits_for`` of the gate ``name``."""
     gate, cluster = gates.gate(name), master.cluster(spec)[1]
     return {
-        "timeout": gate.deadline(cluster) / 1000,
+        "timeout": gate.deadline(cluster).total_seconds(),
         "interval": gate.interval(cluster),
         "waits_for": gate.waits_for,
     }

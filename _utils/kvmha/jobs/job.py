@@ -316,7 +316,7 @@ class Job:
             return "\n".join(self.problems(gate))
 
         self.master.progress(f"  waiting for {gates.gate(gate).waits_for}")
-        limit = gates.gate(gate).deadline(self.cluster) / 1000
+        limit = gates.gate(gate).deadline(self.cluster).total_seconds()
         self.master.wait(missing, timeout=limit, interval=gates.gate(gate).interval(self.cluster))
 
 

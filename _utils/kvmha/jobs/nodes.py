@@ -68,16 +68,16 @@ class Nodes:
     minions: Mapping[str, str]
     pillar: str = ""
     cluster: str = ""
-    deadline: float = Deadlines().check / 1000
-    patience: float = Deadlines().answer / 1000
+    deadline: float = Deadlines().check.total_seconds()
+    patience: float = Deadlines().answer.total_seconds()
     limit: float = float("inf")
 
     @classmethod
     def of(cls, master: Master, pillar: str, cluster: ClusterSpec, silent: float = 0) -> Nodes:
         """Return the nodes of ``cluster``. ``silent`` replaces the pillar's deadline."""
         minions = {node.name: node.minion_id for node in cluster.nodes}
-        deadline = float(silent) or cluster.deadlines.check / 1000
-        usual = cluster.deadlines.answer / 1000, master.opts.get("gather_job_timeout", 0)
+        deadline = float(silent) or cluster.deadlines.check.total_seconds()
+        usual = cluster.deadlines.answer.total_seconds(), master.opts.get("gather_job_timeout", 0)
         patience = float(silent) or max(deadline, *usual)
         return cls(master, minions, pillar, cluster.cluster.name, deadline, patience)
 

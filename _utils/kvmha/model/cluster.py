@@ -1,11 +1,12 @@
 """The cluster as the pillar describes it: the only home of keys, defaults and their meaning.
 
-Durations are milliseconds and sizes bytes here; the pillar writes their units out.
+Durations are ``timedelta`` and sizes bytes here; the pillar writes their units out.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
@@ -102,8 +103,11 @@ class Time:
         default=(),
         example=["ntp1.example.com"],
     )
-    max_skew: int = field(
-        "duration", "Largest allowed time difference between two nodes.", default=2000, example="2s"
+    max_skew: timedelta = field(
+        "duration",
+        "Largest allowed time difference between two nodes.",
+        default=timedelta(seconds=2),
+        example="2s",
     )
 
     @property
@@ -152,38 +156,53 @@ class Validate:
 class Deadlines:
     """``deadlines``: how long a deployment waits before it reports what is missing."""
 
-    answer: int = field(
-        "duration", "Time for a Salt minion to respond.", default=30_000, example="30s"
+    answer: timedelta = field(
+        "duration",
+        "Time for a Salt minion to respond.",
+        default=timedelta(seconds=30),
+        example="30s",
     )
-    check: int = field(
+    check: timedelta = field(
         "duration",
         "Time for a node's programs and disks to respond to a health check. Raise it if busy "
         "hosts report `cannot check`.",
-        default=5_000,
+        default=timedelta(seconds=5),
         example="5s",
     )
-    membership: int = field(
-        "duration", "Time for all nodes to join the cluster.", default=180_000, example="3min"
+    membership: timedelta = field(
+        "duration",
+        "Time for all nodes to join the cluster.",
+        default=timedelta(minutes=3),
+        example="3min",
     )
-    resources: int = field(
-        "duration", "Time for filesystems and VMs to start.", default=600_000, example="10min"
+    resources: timedelta = field(
+        "duration",
+        "Time for filesystems and VMs to start.",
+        default=timedelta(minutes=10),
+        example="10min",
     )
-    heartbeat: int = field(
-        "duration", "Time for a guest's next heartbeat to arrive.", default=60_000, example="1min"
+    heartbeat: timedelta = field(
+        "duration",
+        "Time for a guest's next heartbeat to arrive.",
+        default=timedelta(minutes=1),
+        example="1min",
     )
-    packages: int = field(
-        "duration", "Time for a package installation or update.", default=3_600_000, example="1h"
+    packages: timedelta = field(
+        "duration",
+        "Time for a package installation or update.",
+        default=timedelta(hours=1),
+        example="1h",
     )
-    reboot: int = field(
+    reboot: timedelta = field(
         "duration",
         "Time for a host to respond again after a reboot.",
-        default=1_200_000,
+        default=timedelta(minutes=20),
         example="20min",
     )
-    failover: int = field(
+    failover: timedelta = field(
         "duration",
         "Time for a VM to run again after its host has failed.",
-        default=600_000,
+        default=timedelta(minutes=10),
         example="10min",
     )
 

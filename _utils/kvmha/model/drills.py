@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
@@ -111,7 +112,7 @@ class DrillStep:
         default=False,
         example=True,
     )
-    wait: int | None = field(
+    wait: timedelta | None = field(
         "duration",
         "Maximum time to wait for the cluster to settle, the deadline of a storage failover or "
         "of `abort_migration`, or the duration of `array_hang`, `array_return` or `network_loss`. "

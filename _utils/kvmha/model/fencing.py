@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
@@ -23,11 +24,11 @@ class Sbd:
         default=(),
         example=["/dev/disk/by-id/scsi-sbd"],
     )
-    watchdog_timeout: int = field(
+    watchdog_timeout: timedelta = field(
         "duration",
         "Time after which the watchdog resets a node that has lost its SBD disks or, "
         "without disks, quorum.",
-        default=15000,
+        default=timedelta(seconds=15),
         example="15s",
     )
     watchdog_device: str = field(
@@ -44,12 +45,12 @@ class Sbd:
         default="",
         example="softdog",
     )
-    delay_max: int | None = field(
+    delay_max: timedelta | None = field(
         "duration",
         "Maximum random delay before a node is fenced. Default: 30s with two nodes, otherwise "
         "none.",
         default=None,
-        minimum=0,
+        minimum=timedelta(0),
         example="30s",
     )
 
@@ -85,20 +86,20 @@ class FencingDevice:
         default=dict,
         example={"ha-host1": "outlet-7"},
     )
-    delay: int | None = field(
+    delay: timedelta | None = field(
         "duration",
         "Fixed delay before the device fences. Default: with two nodes, 15s for a device that "
         "fences only the first node.",
         default=None,
-        minimum=0,
+        minimum=timedelta(0),
         example="15s",
     )
-    delay_max: int | None = field(
+    delay_max: timedelta | None = field(
         "duration",
         "Maximum random delay before the device fences. Default: with two nodes, 30s for a "
         "device that fences both.",
         default=None,
-        minimum=0,
+        minimum=timedelta(0),
         example="30s",
     )
 
@@ -155,12 +156,12 @@ class Fencing:
         many=True,
         default=(),
     )
-    priority_delay: int | None = field(
+    priority_delay: timedelta | None = field(
         "duration",
         "Delay before fencing the node whose resources have the higher priority, so that it wins "
         "a fencing race. Default: 60s with two nodes, otherwise none.",
         default=None,
-        minimum=0,
+        minimum=timedelta(0),
         example="60s",
     )
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field
 
@@ -16,12 +18,12 @@ class Monitoring:
         default=False,
         example=True,
     )
-    interval: int = field(
+    interval: timedelta = field(
         "duration",
         "Interval between updates of the metrics.",
-        default=60_000,
+        default=timedelta(minutes=1),
         example="60s",
-        minimum=10_000,
+        minimum=timedelta(seconds=10),
     )
     path: str = field(
         "path",

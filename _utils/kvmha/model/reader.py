@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from kvmha.core.errors import Problem
+from kvmha.core.values import MILLISECOND, ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema import kinds, places
 from kvmha.model.schema.fields import Meta, class_of, default_of, fields_of
@@ -96,7 +97,7 @@ class Reader:
         misspelt, optional = self._unknown_keys(cls, data, place), _optional(cls, data)
         for name, meta in fields_of(cls):
             if name in optional and data.get(name) in _UNSET:
-                values[name] = 0
+                values[name] = ZERO if meta.kind == "duration" else 0
                 continue
             if name not in data and not meta.required and name not in misspelt:
                 continue
@@ -215,7 +216,9 @@ class Reader:
         inner = class_of(meta)
         if inner is not None:
             return self._blank(inner, place)
-        if meta.kind in ("integer", "duration", "size"):
+        if meta.kind == "duration":
+            return -next(self._numbers) * MILLISECOND
+        if meta.kind in ("integer", "size"):
             return -next(self._numbers)
         if meta.kind == "boolean":
             return False

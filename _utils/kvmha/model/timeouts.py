@@ -5,48 +5,50 @@ Source of the formulas: what ``crm cluster health sbd`` of crmsh enforces, and s
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.core.typed_values import duration_of
-from kvmha.core.values import duration, whole_seconds
+from kvmha.core.values import MILLISECOND, SECOND, ZERO, duration, rounded_down, span, whole_seconds
 from kvmha.model.cluster import ClusterSpec
 
-_COEFFICIENT = 650  # corosync.conf(5), token_coefficient
-_STONITH_LEAST = 60_000
-_START_LEAST = 90_000
-_DELAY_MAX = 30_000
-_PRIORITY_DELAY = 60_000
-_STORAGE_LOSS_LEAST = 30_000
-_FAST_IO_FAIL = 5000  # multipath.conf(5), fast_io_fail_tmo
-SYNC_TIMEOUT = 30_000  # corosync-qdevice(8), sync_timeout
-_SYNC_LEAST = 10_000
-_SYNC_MARGIN = 5000  # crmsh keeps the watchdog timeout this far above sync_timeout
+_COEFFICIENT = timedelta(milliseconds=650)  # corosync.conf(5), token_coefficient
+_STONITH_LEAST = timedelta(seconds=60)
+_START_LEAST = timedelta(seconds=90)
+_DELAY_MAX = timedelta(seconds=30)
+_PRIORITY_DELAY = timedelta(seconds=60)
+_STORAGE_LOSS_LEAST = timedelta(seconds=30)
+_FAST_IO_FAIL = timedelta(seconds=5)  # multipath.conf(5), fast_io_fail_tmo
+SYNC_TIMEOUT = timedelta(seconds=30)  # corosync-qdevice(8), sync_timeout
+_SYNC_LEAST = timedelta(seconds=10)
+SYNC_MARGIN = timedelta(seconds=5)  # crmsh keeps the watchdog timeout this far above sync_timeout
 # With this quorum.device.timeout, a qnetd of any version drops a dead node within 20 s, so before
 # the default token, its consensus and the shortest sync_timeout have passed (qnetd-dpd-timer.c).
-SHORT_DEVICE_TIMEOUT = 5000
+SHORT_DEVICE_TIMEOUT = timedelta(seconds=5)
 
 
 @immutable
 class Timeouts:
-    """Every timeout of the cluster, in milliseconds; 0 is none.
+    """Every timeout of the cluster; zero is none.
 
     ``membership`` is token and consensus as they are written; ``watchdog_fencing`` is
     ``stonith-watchdog-timeout``; ``sync_timeout`` is a qdevice's; ``storage_loss`` is how long a
     disk may fail on one host before that host gives up its VMs.
     """
 
-    token: int
-    consensus: int
-    membership: int
-    watchdog: int
-    msgwait: int
-    watchdog_fencing: int
-    stonith_timeout: int
-    delay_max: int
-    priority_delay: int
-    delay_start: int
-    start_limit: int
-    sync_timeout: int
-    storage_loss: int
+    token: timedelta
+    consensus: timedelta
+    membership: timedelta
+    watchdog: timedelta
+    msgwait: timedelta
+    watchdog_fencing: timedelta
+    stonith_timeout: timedelta
+    delay_max: timedelta
+    priority_delay: timedelta
+    delay_start: timedelta
+    start_limit: timedelta
+    sync_timeout: timedelta
+    storage_loss: timedelta
 
 
 def derive(spec: ClusterSpec) -> Timeouts:
@@ -62,32 +64,37 @@ def derive(spec: ClusterSpec) -> Timeouts:
     """
     count, sbd = len(spec.nodes), spec.fencing.sbd
     written = spec.corosync.token
-    membership = written + (spec.corosync.consensus or written * 12 // 10)
+    membership = written + (spec.corosync.consensus or least_consensus(written))
     coefficient = spec.corosync.totem.token_coefficient
     token = written + max(count - 2, 0) * (_COEFFICIENT if coefficient is None else coefficient)
-    watchdog = sbd.watchdog_timeout if sbd else 0
+    watchdog = sbd.watchdog_timeout if sbd else ZERO
     twice = 2 * watchdog  # msgwait of the disks, stonith-watchdog-timeout without
-    random = _configured_or(sbd.delay_max if sbd else 0, _DELAY_MAX if are_two(spec) else 0)
-    delay_max = random if spec.fencing.disks else 0
-    alone = _watchdog_fencing(spec, _whole(twice)) if spec.fencing.diskless else 0
-    delay_start = _whole(membership + delay_max + twice) if sbd else 0
+    random = _configured_or(sbd.delay_max if sbd else ZERO, _DELAY_MAX if are_two(spec) else ZERO)
+    delay_max = random if spec.fencing.disks else ZERO
+    alone = _watchdog_fencing(spec, _whole(twice)) if spec.fencing.diskless else ZERO
+    delay_start = _whole(membership + delay_max + twice) if sbd else ZERO
     return Timeouts(
         token=token,
-        consensus=spec.corosync.consensus or token * 12 // 10,
+        consensus=spec.corosync.consensus or least_consensus(token),
         membership=membership,
         watchdog=watchdog,
-        msgwait=twice if spec.fencing.disks else 0,
+        msgwait=twice if spec.fencing.disks else ZERO,
         watchdog_fencing=alone,
         stonith_timeout=_whole(max(_with_reserve(max(alone, twice)), _STONITH_LEAST) + membership),
         delay_max=delay_max,
         priority_delay=_configured_or(
-            spec.fencing.priority_delay, _PRIORITY_DELAY if are_two(spec) else 0
+            spec.fencing.priority_delay, _PRIORITY_DELAY if are_two(spec) else ZERO
         ),
         delay_start=delay_start,
-        start_limit=max(_with_reserve(delay_start), _START_LEAST) if sbd else 0,
+        start_limit=max(_with_reserve(delay_start), _START_LEAST) if sbd else ZERO,
         sync_timeout=_sync_timeout(spec),
         storage_loss=_storage_loss(spec),
     )
+
+
+def least_consensus(token: timedelta) -> timedelta:
+    """Return 1.2 times ``token``, cut to whole milliseconds: corosync's default and minimum."""
+    return rounded_down(token * 12 // 10, MILLISECOND)
 
 
 def are_two(spec: ClusterSpec) -> bool:
@@ -108,11 +115,11 @@ def disk_loss_resets(spec: ClusterSpec) -> bool:
     return bool(spec.fencing.disks) and times.sync_timeout > times.watchdog
 
 
-def _watchdog_fencing(spec: ClusterSpec, derived: int) -> int:
+def _watchdog_fencing(spec: ClusterSpec, derived: timedelta) -> timedelta:
     """Return the longer time that the pillar may say, ``derived`` where it says none."""
     names = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
     times = (duration_of(spec.cib.property(name)) for name in names)
-    return max(next((time for time in times if time is not None), 0), derived)
+    return max(next((time for time in times if time is not None), ZERO), derived)
 
 
 def fits_sync_timeout(spec: ClusterSpec) -> bool:
@@ -125,48 +132,48 @@ def fits_sync_timeout(spec: ClusterSpec) -> bool:
     return bool(device.model and spec.fencing.sbd) and is_open
 
 
-def _sync_timeout(spec: ClusterSpec) -> int:
+def _sync_timeout(spec: ClusterSpec) -> timedelta:
     device, sbd = spec.corosync.quorum.device, spec.fencing.sbd
     if not (sbd and fits_sync_timeout(spec)):
-        return (device.sync_timeout or SYNC_TIMEOUT) if device.model else 0
+        return (device.sync_timeout or SYNC_TIMEOUT) if device.model else ZERO
     # The heuristics run within it, by default in its first half.
-    least = max(_SYNC_LEAST, 2 * (device.heuristics.sync_timeout or 0))
-    return min(max(sbd.watchdog_timeout - _SYNC_MARGIN, least), SYNC_TIMEOUT)
+    least = max(_SYNC_LEAST, 2 * (device.heuristics.sync_timeout or ZERO))
+    return min(max(sbd.watchdog_timeout - SYNC_MARGIN, least), SYNC_TIMEOUT)
 
 
-def _storage_loss(spec: ClusterSpec) -> int:
+def _storage_loss(spec: ClusterSpec) -> timedelta:
     failover = spec.storage.failover
     derived = max(2 * path_failover(spec), _STORAGE_LOSS_LEAST)
-    return _configured_or(failover.timeout, derived) if failover.enabled else 0
+    return _configured_or(failover.timeout, derived) if failover.enabled else ZERO
 
 
-def path_failover(spec: ClusterSpec) -> int:
+def path_failover(spec: ClusterSpec) -> timedelta:
     """Return how long I/O may wait for a dead path before multipath sends it down another.
 
     iSCSI notices the loss by its pings; Fibre Channel is told by the switch. Both then hold the
     requests for ``fast_io_fail_tmo`` (multipath.conf(5)), or iSCSI for its own timeout.
     """
     seconds = str(spec.storage.multipath.defaults.get("fast_io_fail_tmo", ""))
-    held = int(seconds) * 1000 if seconds.isdecimal() else _FAST_IO_FAIL
+    held = span(int(seconds), SECOND) if seconds.isdecimal() else _FAST_IO_FAIL
     iscsi = (
-        target.noop_interval + target.noop_timeout + max(held, target.replacement_timeout or 0)
+        target.noop_interval + target.noop_timeout + max(held, target.replacement_timeout or ZERO)
         for target in spec.storage.iscsi.targets
         if len(target.portals) > 1
     )
     return _whole(max(iscsi, default=held))
 
 
-def _configured_or(configured: int | None, derived: int) -> int:
+def _configured_or(configured: timedelta | None, derived: timedelta) -> timedelta:
     return derived if configured is None else _whole(configured)
 
 
-def _with_reserve(ms: int) -> int:
+def _with_reserve(time: timedelta) -> timedelta:
     """Return a fifth more, cut to whole seconds as crmsh's ``int(1.2 * seconds)`` does."""
-    return ms * 12 // 10_000 * 1000
+    return rounded_down(time * 12 // 10, SECOND)
 
 
-def _whole(ms: int) -> int:
-    return whole_seconds(ms) * 1000
+def _whole(time: timedelta) -> timedelta:
+    return whole_seconds(time) * SECOND
 
 
 # --- the formulas in words ---------------------------------------------------------------------

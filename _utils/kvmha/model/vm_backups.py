@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 
-_SHORTEST = 900_000
+_SHORTEST = timedelta(minutes=15)
 
 
 @immutable
@@ -18,7 +20,7 @@ class VmBackups:
         default="",
         example="/mnt/nas/kvmha",
     )
-    every: int | None = optional_field(
+    every: timedelta | None = optional_field(
         "duration",
         "Interval of the scheduled backups. Default: no schedule.",
         example="1d",
@@ -32,14 +34,14 @@ class VmBackups:
         minimum=0,
         maximum=23,
     )
-    full_every: int = field(
+    full_every: timedelta = field(
         "duration",
         "Interval of the full backups. Those in between are incremental.",
-        default=7 * 86_400_000,
+        default=timedelta(days=7),
         example="30d",
         minimum=_SHORTEST,
     )
-    prove_every: int | None = optional_field(
+    prove_every: timedelta | None = optional_field(
         "duration",
         "Interval at which the latest backup is booted as a proof. Default: no schedule.",
         example="7d",
@@ -104,19 +106,19 @@ class VmBackups:
 class VmBackup:
     """``vms[].backup``: settings that replace those of `vm_backups` for one virtual machine."""
 
-    every: int | None = optional_field(
+    every: timedelta | None = optional_field(
         "duration",
         "Interval of its backups. For none, use `vm_backups.exclude`.",
         example="1d",
         minimum=_SHORTEST,
     )
-    full_every: int | None = optional_field(
+    full_every: timedelta | None = optional_field(
         "duration", "Interval of its full backups.", example="28d", minimum=_SHORTEST
     )
     prove: bool = field(
         "boolean", "With false, it gets no scheduled proofs.", default=True, example=False
     )
-    prove_every: int | None = optional_field(
+    prove_every: timedelta | None = optional_field(
         "duration", "Interval of its proofs.", example="7d", minimum=_SHORTEST
     )
     keep: int | None = optional_field(

@@ -16,6 +16,7 @@ from kvmha.core.in_parallel import at_once
 from kvmha.core.names import vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
+from kvmha.core.values import ZERO
 from kvmha.core.wait import eventually
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
@@ -55,7 +56,7 @@ def plan_stop_in(
 @acts
 def stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
     """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
-    seconds = sum(to_stop(here.vm(vm)) for vm in vms) / 1000
+    seconds = sum((to_stop(here.vm(vm)) for vm in vms), ZERO).total_seconds()
     cut = partial(cut_power, here.runner, vms, seconds, here.uri) if force else None
     return stop_with(here.runner, vms, _folders(here, vms), here.tell, cut)
 

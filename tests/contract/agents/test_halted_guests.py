@@ -8,6 +8,7 @@ import subprocess
 import time
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -253,7 +254,7 @@ def test_a_silent_port_restarts_a_guest_that_hangs_but_not_a_quiet_one(host):
     until(lambda: "connected'" in host.virsh("dumpxml").replace("disconnected", ""))
 
     vm = host.here.cluster.vms[0]
-    port = Monitor(tcp=TcpProbe(host="192.168.56.201", port=80), timeout=1000)
+    port = Monitor(tcp=TcpProbe(host="192.168.56.201", port=80), timeout=timedelta(seconds=1))
     host.check.write_text(desired_monitor.script(host.here.cluster, replace(vm, monitor=port)))
     for _ in range(4):  # each takes QUIET seconds or more
         assert not host.fails()

@@ -10,6 +10,7 @@ import sys
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -430,7 +431,9 @@ def test_a_silent_guest_is_no_failure_while_its_storage_stalls(host):
 
 @pytest.mark.slow
 def test_a_start_does_not_take_output_of_the_last_run_for_the_new_guests(host):
-    monitor = Monitor(serial=SerialProbe(max_age=300_000), timeout=1000)
+    monitor = Monitor(
+        serial=SerialProbe(max_age=timedelta(minutes=5)), timeout=timedelta(seconds=1)
+    )
     script, statuses = host.folder / "monitor", host.folder / "statuses"
     text = desired_monitor.script(host.spec, replace(host.vm, monitor=monitor))
     script.write_text(text.replace("\nuntil", f"\ntrap 'echo $? >> {statuses}' EXIT\nuntil"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from datetime import timedelta
 
 from kvmha.core import serialize
 from kvmha.observing.facts.aspects import Link
@@ -50,6 +51,11 @@ def test_a_record_comes_back_as_it_was():
         serialize.from_dict(DrillRecord, json.loads(json.dumps(serialize.to_dict(record))))
         == record
     )
+
+
+def test_a_duration_is_milliseconds_in_plain_data():
+    assert serialize.to_dict([timedelta(seconds=1.5)]) == [1500]
+    assert serialize.load(timedelta | None, 1500) == timedelta(seconds=1.5)
 
 
 def test_keys_of_a_later_version_are_left_out():

@@ -6,7 +6,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from kvmha.core.typed_values import Parameter, canonical, fits, milliseconds, problem, same, type_of
+from kvmha.core.typed_values import (
+    Parameter,
+    canonical,
+    fits,
+    parse_duration,
+    problem,
+    same,
+    type_of,
+)
 from tests.support.check_all import check_all
 
 KINDS = [
@@ -86,7 +94,7 @@ def test_every_text_is_the_same_as_itself_and_has_one_canonical_form(kind, text)
 @check_all("text", ["P", "PT", "P1Y", "PT5", "-5s", "", "1h30m"])
 def test_what_is_no_duration(text):
     with pytest.raises(ValueError, match="is not a duration"):
-        milliseconds(text)
+        parse_duration(text)
 
 
 @check_all(

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from kvmha.core.values import (
+    MILLISECOND,
+    SECOND,
     age,
     boolean,
     canonical,
     duration,
-    milliseconds,
+    parse_duration,
     size_bytes,
     timestamp,
     utc,
@@ -24,24 +28,28 @@ from tests.support.check_all import check_all
     [("5s", 5000), ("500ms", 500), ("2min", 120_000), ("1.5 s", 1500), ("1h", 3_600_000), ("0", 0)],
 )
 def test_durations_are_read_with_their_unit(text, expected):
-    assert milliseconds(text) == expected
+    assert parse_duration(text) == expected * MILLISECOND
 
 
 @check_all("text", ["5", 5, "soon", "", "5 apples", "-5s", "s", "9" * 400 + "s"])
 def test_a_duration_without_unit_or_sense_is_refused(text):
     with pytest.raises(ValueError, match=r"has no unit|is not a duration"):
-        milliseconds(text)
+        parse_duration(text)
 
 
 def test_a_bare_number_takes_the_unit_of_its_file():
-    assert milliseconds("5", unit="s") == 5000
-    assert milliseconds("5", unit="ms") == 5
-    assert milliseconds("5s", unit="ms") == 5000
+    assert parse_duration("5", unit="s") == 5 * SECOND
+    assert parse_duration("5", unit="ms") == 5 * MILLISECOND
+    assert parse_duration("5s", unit="ms") == 5 * SECOND
 
 
 @given(st.integers(0, 10**12))
 def test_a_written_duration_is_read_as_itself(ms):
-    assert milliseconds(duration(ms)) == ms
+    assert parse_duration(duration(ms * MILLISECOND)) == ms * MILLISECOND
+
+
+def test_an_absurd_duration_is_cut_so_that_sums_do_not_overflow():
+    assert 100 * parse_duration("9" * 15 + "d") == timedelta(days=36_500_000)
 
 
 @check_all(

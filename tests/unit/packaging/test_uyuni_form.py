@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import copy
 import re
+from datetime import timedelta
 
 import pytest
 import yaml
@@ -125,7 +126,7 @@ def test_yaml_adds_to_what_the_form_says_of_the_same_vm(form, example):
     spec = load(pillar_from(form, {"kvmha": {**document, "yaml": text}})["kvmha"])
     assert spec.vms[0].domain.description == "from YAML"
     assert spec.vms[0].memory == load(document).vms[0].memory
-    assert spec.corosync.token == 9000
+    assert spec.corosync.token == timedelta(seconds=9)
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,7 @@ from kvmha.core.converge import converge
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.read_only import Upkeep, upkeep
+from kvmha.core.values import SECOND
 from kvmha.core.wait import eventually
 from kvmha.jobs import progress
 from kvmha.jobs.run_record import Run, run_of
@@ -172,7 +173,7 @@ class Master:
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:
         """Have ``nodes`` fetch our modules. A process keeps the library that it loaded before."""
         minions = [node.minion_id for node in cluster.nodes if node.name in nodes]
-        self.sync_minions(minions, cluster.deadlines.answer // 1000)
+        self.sync_minions(minions, cluster.deadlines.answer // SECOND)
 
     def sync_minions(self, minions: list[str], seconds: int = 30) -> None:
         """Do the same for minions by their ids."""

@@ -7,6 +7,8 @@ corosync-qdevice(8), and for services the configuration of corosync 1 and openai
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.corosync.logging import Logging
 from kvmha.model.corosync.parts import Free, more
@@ -41,7 +43,9 @@ class WatchedResource:
     """``corosync.resources.{load_15min,memory_used}``: a resource that corosync monitors."""
 
     max: str | None = optional_field("word", "Failure threshold.", "8.0")
-    poll_period: int | None = optional_field("duration", "Polling interval.", "5s", minimum=0)
+    poll_period: timedelta | None = optional_field(
+        "duration", "Polling interval.", "5s", minimum=timedelta(0)
+    )
     recovery: str | None = optional_field(
         "text", "Action on failure.", "none", choices=("none", "watchdog", "reboot", "shutdown")
     )
@@ -70,8 +74,8 @@ class Resources:
         "Watchdog device for corosync. Use `off` with SBD, which needs exclusive access.",
         "off",
     )
-    watchdog_timeout: int | None = optional_field(
-        "duration", "Time until the watchdog fires, in whole seconds.", "6s", minimum=0
+    watchdog_timeout: timedelta | None = optional_field(
+        "duration", "Time until the watchdog fires, in whole seconds.", "6s", minimum=timedelta(0)
     )
     system: SystemResources = optional_field(
         "object", "System resources to monitor.", of=SystemResources
@@ -131,13 +135,13 @@ class CorosyncPart:
         choices=("knet", "udpu", "udp", "iba"),
         key="totem.transport",
     )
-    token: int | None = reloadable_field(
+    token: timedelta | None = reloadable_field(
         "duration",
         "Token timeout: how long a node may be silent before it is declared lost.",
         "5s",
         key="totem.token",
     )
-    consensus: int | None = reloadable_field(
+    consensus: timedelta | None = reloadable_field(
         "duration",
         "Consensus timeout. Default: 1.2 times the token timeout.",
         "6s",
@@ -205,10 +209,10 @@ class Corosync(CorosyncPart):
         example="auto",
         key="totem.transport",
     )
-    token: int = field(
+    token: timedelta = field(
         "duration",
         "Token timeout: how long a node may be silent before it is declared lost.",
-        default=5000,
+        default=timedelta(seconds=5),
         example="5s",
         key="totem.token",
     )

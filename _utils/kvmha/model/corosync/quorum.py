@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.corosync.parts import Free, more
 from kvmha.model.schema.fields import Removable, field, optional_field, reloadable_field, state
@@ -29,7 +31,9 @@ class DeviceNet:
     tls: str | None = optional_field(
         "text", "Whether to use TLS with the qnetd server.", "on", choices=("on", "off", "required")
     )
-    connect_timeout: int | None = optional_field("duration", "Connection timeout.", "8s", minimum=0)
+    connect_timeout: timedelta | None = optional_field(
+        "duration", "Connection timeout.", "8s", minimum=timedelta(0)
+    )
     force_ip_version: int | None = optional_field("integer", "IP version: 4, 6, or 0 for both.", 0)
     keep_active_partition_tie_breaker: bool | None = optional_field(
         "boolean", "In a tie, prefer the partition that had quorum (ffsplit).", True
@@ -44,9 +48,9 @@ class Heuristics:
     mode: str | None = optional_field(
         "text", "When to run the heuristics.", "sync", choices=("on", "sync", "off")
     )
-    interval: int | None = optional_field("duration", "Time between runs.", "30s")
-    timeout: int | None = optional_field("duration", "Timeout for one run.", "5s")
-    sync_timeout: int | None = optional_field(
+    interval: timedelta | None = optional_field("duration", "Time between runs.", "30s")
+    timeout: timedelta | None = optional_field("duration", "Timeout for one run.", "5s")
+    sync_timeout: timedelta | None = optional_field(
         "duration", "Timeout for one run during a membership change.", "15s"
     )
     exec: Free = optional_field(
@@ -63,13 +67,13 @@ class Device:
         "text", "Quorum device model.", "net", choices=("net", "disk")
     )
     votes: int | None = optional_field("integer", "Number of votes of the device.", 1, minimum=0)
-    timeout: int | None = optional_field(
+    timeout: timedelta | None = optional_field(
         "duration",
         "How long the device may be silent before its votes are dropped. Default: 10s, "
         "or 5s if kvmha shortens `sync_timeout`.",
         "10s",
     )
-    sync_timeout: int | None = optional_field(
+    sync_timeout: timedelta | None = optional_field(
         "duration",
         "Device timeout during a membership change. Default: 30s; with SBD, 5s less than "
         "`watchdog_timeout`, between 10s and 30s.",
@@ -116,8 +120,8 @@ class Quorum:
     last_man_standing: bool | None = optional_field(
         "boolean", "Recalculate expected votes after nodes are lost.", False
     )
-    last_man_standing_window: int | None = optional_field(
-        "duration", "Delay before expected votes are recalculated.", "10s", minimum=0
+    last_man_standing_window: timedelta | None = optional_field(
+        "duration", "Delay before expected votes are recalculated.", "10s", minimum=timedelta(0)
     )
     auto_tie_breaker: bool | None = optional_field(
         "boolean", "Let one partition keep quorum in an even split.", False
@@ -133,8 +137,8 @@ class Quorum:
     expected_votes_tracking: bool | None = optional_field(
         "boolean", "Use the highest expected votes ever seen as the minimum.", False
     )
-    leaving_timeout: int | None = optional_field(
-        "duration", "Time allowed for a node to leave.", "10s", minimum=0
+    leaving_timeout: timedelta | None = optional_field(
+        "duration", "Time allowed for a node to leave.", "10s", minimum=timedelta(0)
     )
     cancel_wait_for_all: bool | None = optional_field(
         "boolean", "Stop waiting for all, once.", False

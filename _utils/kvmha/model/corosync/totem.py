@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.corosync.parts import Free, more
 from kvmha.model.schema.fields import optional_field, reloadable_field
@@ -66,29 +68,41 @@ class Totem:
         minimum=0,
         maximum=100,
     )
-    token_coefficient: int | None = reloadable_field(
-        "duration", "Time added to the token timeout for each node beyond two.", "650ms", minimum=0
+    token_coefficient: timedelta | None = reloadable_field(
+        "duration",
+        "Time added to the token timeout for each node beyond two.",
+        "650ms",
+        minimum=timedelta(0),
     )
-    token_retransmit: int | None = reloadable_field(
-        "duration", "Delay before the token is retransmitted.", "238ms", minimum=0
+    token_retransmit: timedelta | None = reloadable_field(
+        "duration", "Delay before the token is retransmitted.", "238ms", minimum=timedelta(0)
     )
     token_retransmits_before_loss_const: int | None = reloadable_field(
         "integer", "Number of token retransmits before the token is declared lost.", 4, minimum=0
     )
-    hold: int | None = reloadable_field(
-        "duration", "How long the token is held while the ring is idle.", "180ms", minimum=0
+    hold: timedelta | None = reloadable_field(
+        "duration",
+        "How long the token is held while the ring is idle.",
+        "180ms",
+        minimum=timedelta(0),
     )
-    join: int | None = reloadable_field(
-        "duration", "Time to wait for join messages.", "50ms", minimum=0
+    join: timedelta | None = reloadable_field(
+        "duration", "Time to wait for join messages.", "50ms", minimum=timedelta(0)
     )
-    send_join: int | None = reloadable_field(
-        "duration", "Maximum random delay before a join message is sent.", "80ms", minimum=0
+    send_join: timedelta | None = reloadable_field(
+        "duration",
+        "Maximum random delay before a join message is sent.",
+        "80ms",
+        minimum=timedelta(0),
     )
-    merge: int | None = reloadable_field(
-        "duration", "Delay before checking for partitions.", "200ms", minimum=0
+    merge: timedelta | None = reloadable_field(
+        "duration", "Delay before checking for partitions.", "200ms", minimum=timedelta(0)
     )
-    downcheck: int | None = reloadable_field(
-        "duration", "Delay before a failed network interface is checked again.", "1s", minimum=0
+    downcheck: timedelta | None = reloadable_field(
+        "duration",
+        "Delay before a failed network interface is checked again.",
+        "1s",
+        minimum=timedelta(0),
     )
     fail_recv_const: int | None = reloadable_field(
         "integer",
@@ -102,8 +116,8 @@ class Totem:
     heartbeat_failures_allowed: int | None = reloadable_field(
         "integer", "Number of heartbeat failures allowed. 0 disables heartbeats.", 0, minimum=0
     )
-    max_network_delay: int | None = reloadable_field(
-        "duration", "Network delay between nodes.", "50ms", minimum=0
+    max_network_delay: timedelta | None = reloadable_field(
+        "duration", "Network delay between nodes.", "50ms", minimum=timedelta(0)
     )
     window_size: int | None = reloadable_field(
         "integer", "Maximum messages per token rotation.", 50, minimum=0
@@ -118,8 +132,8 @@ class Totem:
         "boolean", "Do not hold the token while messages are retransmitted.", False
     )
     # knet
-    knet_pmtud_interval: int | None = reloadable_field(
-        "duration", "Interval of path MTU discovery, in whole seconds.", "30s", minimum=0
+    knet_pmtud_interval: timedelta | None = reloadable_field(
+        "duration", "Interval of path MTU discovery, in whole seconds.", "30s", minimum=timedelta(0)
     )
     knet_mtu: int | None = reloadable_field(
         "integer", "knet MTU in bytes. 0 detects it automatically.", 0, minimum=0
@@ -137,8 +151,8 @@ class Totem:
     rrp_mode: str | None = optional_field(
         "text", "Redundant ring mode.", "passive", choices=("none", "active", "passive")
     )
-    rrp_problem_count_timeout: int | None = optional_field(
-        "duration", "Time before a ring's problem count is decremented.", "2s", minimum=0
+    rrp_problem_count_timeout: timedelta | None = optional_field(
+        "duration", "Time before a ring's problem count is decremented.", "2s", minimum=timedelta(0)
     )
     rrp_problem_count_threshold: int | None = optional_field(
         "integer", "Problem count at which a ring is marked faulty.", 10, minimum=0
@@ -146,14 +160,14 @@ class Totem:
     rrp_problem_count_mcast_threshold: int | None = optional_field(
         "integer", "Multicast problem count at which a ring is marked faulty.", 100, minimum=0
     )
-    rrp_token_expired_timeout: int | None = optional_field(
+    rrp_token_expired_timeout: timedelta | None = optional_field(
         "duration",
         "Time without a token before a ring's problem count is incremented.",
         "47ms",
-        minimum=0,
+        minimum=timedelta(0),
     )
-    rrp_autorecovery_check_timeout: int | None = optional_field(
-        "duration", "Interval between checks of a faulty ring.", "1s", minimum=0
+    rrp_autorecovery_check_timeout: timedelta | None = optional_field(
+        "duration", "Interval between checks of a faulty ring.", "1s", minimum=timedelta(0)
     )
     threads: int | None = optional_field(
         "integer", "Number of encryption threads (corosync 1).", 0, minimum=0
@@ -186,11 +200,14 @@ class LinkInterface:
         minimum=0,
         maximum=255,
     )
-    knet_ping_interval: int | None = reloadable_field(
-        "duration", "Time between pings.", "400ms", minimum=0
+    knet_ping_interval: timedelta | None = reloadable_field(
+        "duration", "Time between pings.", "400ms", minimum=timedelta(0)
     )
-    knet_ping_timeout: int | None = reloadable_field(
-        "duration", "How long a link may be silent before it is declared down.", "800ms", minimum=0
+    knet_ping_timeout: timedelta | None = reloadable_field(
+        "duration",
+        "How long a link may be silent before it is declared down.",
+        "800ms",
+        minimum=timedelta(0),
     )
     knet_ping_precision: int | None = reloadable_field(
         "integer", "Number of pings used to calculate the average latency.", 2048, minimum=0

@@ -6,6 +6,7 @@ import dataclasses
 import functools
 from collections.abc import Callable, Iterator
 from dataclasses import MISSING, fields
+from datetime import timedelta
 from typing import Any
 
 from kvmha.core.immutable import immutable
@@ -26,7 +27,7 @@ class Meta:
     """What the loader, the schema and the reference page know of one field.
 
     ``kind`` is one of text, name, word (any text, number or boolean, kept as text), integer,
-    boolean, duration (pillar text, kept as integer milliseconds), size (pillar text, kept as
+    boolean, duration (pillar text, kept as ``timedelta``), size (pillar text, kept as
     bytes), address, path, device, scalars (a free mapping of scalars), nvsets (such a mapping,
     or a list of sets of name-value pairs), permission (see there) or object; ``many`` makes it a
     list of them; ``of`` is the dataclass of an object, or its name where it holds itself. ``xml``
@@ -46,8 +47,8 @@ class Meta:
     many: bool = False
     of: type | str | None = None
     choices: tuple[str, ...] = ()
-    minimum: int | None = None
-    maximum: int | None = None
+    minimum: int | timedelta | None = None
+    maximum: int | timedelta | None = None
     required: bool = False
     xml: str = ""
     only: tuple[str, ...] = ()

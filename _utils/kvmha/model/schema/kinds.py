@@ -7,10 +7,13 @@ import math
 import re
 import unicodedata
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from datetime import timedelta
+from typing import Any, TypeVar, cast
 
 from kvmha.core import values
 from kvmha.model.schema.fields import Meta
+
+_Amount = TypeVar("_Amount", int, timedelta)
 
 MASK = "**********"
 # The code of a value that YAML reads as something else than the text that it is.
@@ -217,20 +220,20 @@ def _read_boolean(value: Any, meta: Meta) -> bool:
         ) from None
 
 
-def _read_duration(value: Any, meta: Meta) -> int:
+def _read_duration(value: Any, meta: Meta) -> timedelta:
     is_number = isinstance(value, (int, float)) and not isinstance(value, bool)
     text = f"{value:.15g}" if is_number else value
     try:
-        ms = values.milliseconds(text)
+        time = values.parse_duration(text)
     except values.NoUnit:
         hint = _with_unit(text.strip(), meta) or example(meta)
         raise Unreadable(f"{text!r} has no unit", hint, "BAD_DURATION") from None
     except ValueError:
         message = f"expected a duration, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_DURATION") from None
-    if ms <= 0 and meta.minimum != 0:
+    if not time and meta.minimum != values.ZERO:
         raise Unreadable(f"{value!r} is not a positive duration", example(meta), "OUT_OF_RANGE")
-    return _within(ms, meta, values.duration)
+    return _within(time, meta, values.duration)
 
 
 def _with_unit(number: str, meta: Meta) -> str:
@@ -239,15 +242,15 @@ def _with_unit(number: str, meta: Meta) -> str:
     Nothing for what is no time at all in any unit.
     """
     usual = usual_time(meta)
-    times = {f"{number}{unit}": values.milliseconds(f"{number}{unit}") for unit in _UNITS}
-    apart = {text: max(ms / usual, usual / ms) for text, ms in times.items() if ms}
+    times = {f"{number}{unit}": values.parse_duration(f"{number}{unit}") for unit in _UNITS}
+    apart = {text: max(time / usual, usual / time) for text, time in times.items() if time}
     offered = [text for text in apart if apart[text] <= _ALIKE * min(apart.values())]
     return f"write {' or '.join(offered)}" if offered else ""
 
 
-def usual_time(meta: Meta) -> int:
-    """Return the milliseconds that are usual in a field of durations: those of its example."""
-    return values.milliseconds(meta.example)
+def usual_time(meta: Meta) -> timedelta:
+    """Return the time that is usual in a field of durations: that of its example."""
+    return values.parse_duration(meta.example)
 
 
 def is_bare_size(value: Any, meta: Meta) -> bool:
@@ -322,8 +325,8 @@ def _fit_for_place(text: str, meta: Meta) -> None:
         one_line(text)
 
 
-def _within(number: int, meta: Meta, shown: Callable[[int], str] = str) -> int:
-    low, high = meta.minimum, meta.maximum
+def _within(number: _Amount, meta: Meta, shown: Callable[[_Amount], str] = str) -> _Amount:
+    low, high = cast("tuple[_Amount | None, _Amount | None]", (meta.minimum, meta.maximum))
     if (low is not None and number < low) or (high is not None and number > high):
         least = f"at least {shown(low)}" if low is not None else ""
         most = f"at most {shown(high)}" if high is not None else ""

@@ -45,7 +45,7 @@ KINDS = {
 def written(value: Any, meta: Meta) -> Any:
     """Return what the pillar says for ``value``, which is as a class of the vocabulary keeps it.
 
-    5000 milliseconds become ``5s``; None stays None.
+    A ``timedelta`` of five seconds becomes ``5s``; None stays None.
     """
     if value is None:
         return None

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
 from kvmha.model.storage.iscsi import Iscsi
@@ -73,12 +75,12 @@ class StorageFailover:
         default=True,
         example=True,
     )
-    timeout: int | None = optional_field(
+    timeout: timedelta | None = optional_field(
         "duration",
         "How long a disk may fail or hang on one host. Default: twice the time of a path "
         "failover, and at least 30s.",
         example="45s",
-        minimum=20_000,
+        minimum=timedelta(seconds=20),
     )
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ipaddress
+from datetime import timedelta
 
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field
@@ -58,27 +59,27 @@ class IscsiTarget:
         choices=("automatic", "manual"),
         example="automatic",
     )
-    replacement_timeout: int | None = field(
+    replacement_timeout: timedelta | None = field(
         "duration",
         "Time after which requests to a lost connection fail. Default: 5s with several "
         "portals or only SBD disks, otherwise no limit.",
         default=None,
-        minimum=0,
+        minimum=timedelta(0),
         example="5s",
     )
-    noop_interval: int = field(
+    noop_interval: timedelta = field(
         "duration",
         "Time between two checks of a connection.",
-        default=5000,
-        minimum=0,
+        default=timedelta(seconds=5),
+        minimum=timedelta(0),
         example="5s",
     )
-    noop_timeout: int = field(
+    noop_timeout: timedelta = field(
         "duration",
         "How long the target may take to respond to a check before the connection is declared "
         "lost.",
-        default=5000,
-        minimum=0,
+        default=timedelta(seconds=5),
+        minimum=timedelta(0),
         example="5s",
     )
 

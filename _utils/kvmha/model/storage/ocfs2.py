@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field
 
@@ -35,24 +37,24 @@ class Ocfs2:
         minimum=7,
         example=31,
     )
-    idle_timeout: int = field(
+    idle_timeout: timedelta = field(
         "duration",
         "How long a connection may be silent before it is declared dead.",
-        default=30_000,
-        minimum=5000,
+        default=timedelta(seconds=30),
+        minimum=timedelta(seconds=5),
         example="30s",
     )
-    keepalive_delay: int = field(
+    keepalive_delay: timedelta = field(
         "duration",
         "How long a connection may be silent before a keepalive packet is sent.",
-        default=2000,
-        minimum=1000,
+        default=timedelta(seconds=2),
+        minimum=timedelta(seconds=1),
         example="2s",
     )
-    reconnect_delay: int = field(
+    reconnect_delay: timedelta = field(
         "duration",
         "Time between two attempts to connect.",
-        default=2000,
-        minimum=2000,
+        default=timedelta(seconds=2),
+        minimum=timedelta(seconds=2),
         example="2s",
     )

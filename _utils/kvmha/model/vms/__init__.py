@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import ClassVar
 
 from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_resource
+from kvmha.core.values import MINUTE, span
 from kvmha.model.domain import Domain
 from kvmha.model.schema.fields import (
     Removable,
@@ -56,13 +58,13 @@ class Libvirt:
         example="vmstore",
     )
     networks: tuple[Network, ...] = parts("libvirt networks on all nodes.", Network)
-    uplink_timeout: int = field(
+    uplink_timeout: timedelta = field(
         "duration",
         "How long a host may lack the uplink of a VM's network before the VM moves to a host that "
         "has it. With `0s`, the loss is only reported.",
-        default=30_000,
+        default=timedelta(seconds=30),
         example="2min",
-        minimum=0,
+        minimum=timedelta(0),
     )
     pools: tuple[Pool, ...] = parts("libvirt storage pools on all nodes.", Pool)
 
@@ -130,10 +132,10 @@ class VmDefaults:
         "text", "Default of `vms[].type`.", default="", choices=("kvm", "qemu"), example="kvm"
     )
     migrate: bool | None = optional_field("boolean", "Default of `vms[].migrate`.", example=True)
-    start_timeout: int | None = optional_field(
+    start_timeout: timedelta | None = optional_field(
         "duration", "Default of `vms[].start_timeout`.", example="2min"
     )
-    stop_timeout: int | None = optional_field(
+    stop_timeout: timedelta | None = optional_field(
         "duration", "Default of `vms[].stop_timeout`.", example="3min"
     )
 
@@ -303,32 +305,38 @@ class Vm(Removable):
         default=dict,
         example={"migration_downtime": 500},
     )
-    start_timeout: int = field(
-        "duration", "Timeout for starting the virtual machine.", default=120_000, example="2min"
+    start_timeout: timedelta = field(
+        "duration",
+        "Timeout for starting the virtual machine.",
+        default=timedelta(minutes=2),
+        example="2min",
     )
-    stop_timeout: int = field(
+    stop_timeout: timedelta = field(
         "duration",
         "Time for the guest to shut down. After that, it is powered off by force.",
-        default=180_000,
+        default=timedelta(minutes=3),
         example="3min",
     )
-    migrate_to_timeout: int | None = optional_field(
+    migrate_to_timeout: timedelta | None = optional_field(
         "duration",
         "Time after which a live migration is aborted. Default: enough to send the memory three "
         "times while `libvirt.migration.limit` migrations share the link, and at least "
         "`stop_timeout`.",
         example="10min",
     )
-    migrate_from_timeout: int | None = optional_field(
+    migrate_from_timeout: timedelta | None = optional_field(
         "duration",
         "Timeout for completing a live migration on the target node. Default: `start_timeout`.",
         example="2min",
     )
-    monitor_interval: int = field(
-        "duration", "Interval of the monitor operation.", default=20_000, example="20s"
+    monitor_interval: timedelta = field(
+        "duration",
+        "Interval of the monitor operation.",
+        default=timedelta(seconds=20),
+        example="20s",
     )
-    monitor_timeout: int = field(
-        "duration", "Timeout of the monitor operation.", default=60_000, example="60s"
+    monitor_timeout: timedelta = field(
+        "duration", "Timeout of the monitor operation.", default=timedelta(minutes=1), example="60s"
     )
 
     @property
@@ -342,6 +350,6 @@ class Vm(Removable):
         return (*self.former_names, self.name)[0]
 
     @property
-    def forced_stop_timeout(self) -> int:
-        """Milliseconds for QEMU to end after ``stop_timeout``: freeing much memory is slow."""
-        return 60_000 * (1 + self.memory // (256 << 30))
+    def forced_stop_timeout(self) -> timedelta:
+        """Time for QEMU to end after ``stop_timeout``: freeing much memory is slow."""
+        return span(1 + self.memory // (256 << 30), MINUTE)

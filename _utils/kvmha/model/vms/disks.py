@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR
 from kvmha.model.schema.fields import field
@@ -166,11 +168,11 @@ class Install:
         default="autoinst.xml",
         example="ks.cfg",
     )
-    timeout: int = field(
+    timeout: timedelta = field(
         "duration",
         "Timeout for an unattended installation.",
-        default=7_200_000,
-        minimum=1000,
+        default=timedelta(hours=2),
+        minimum=timedelta(seconds=1),
         example="2h",
     )
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from datetime import timedelta
 
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field
@@ -68,7 +69,7 @@ class Migration:
         example=500,
         minimum=1,
     )
-    downtime: int | None = optional_field(
+    downtime: timedelta | None = optional_field(
         "duration",
         "Maximum downtime of the virtual machine at the end of a migration.",
         example="300ms",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from datetime import timedelta
 
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import field, optional_field, part
@@ -14,8 +15,11 @@ _URL = re.compile(r"https?://(\[[0-9A-Fa-f:]+\]|[\w.-]+)(?::(\d{1,5}))?(/[!-~]*)
 class SerialProbe:
     """``vms[].monitor.serial``: checks for recent output on the guest's first serial port."""
 
-    max_age: int = field(
-        "duration", "Maximum time since the last output.", default=30_000, example="30s"
+    max_age: timedelta = field(
+        "duration",
+        "Maximum time since the last output.",
+        default=timedelta(seconds=30),
+        example="30s",
     )
 
 
@@ -59,17 +63,17 @@ class Monitor:
     serial: SerialProbe | None = part("Check for recent output on the serial console.", SerialProbe)
     tcp: TcpProbe | None = part("Check that a TCP port accepts connections.", TcpProbe)
     http: HttpProbe | None = part("Check an HTTP URL.", HttpProbe)
-    timeout: int = field(
+    timeout: timedelta = field(
         "duration",
         "How long failing checks are retried before the guest is considered hung.",
-        default=20_000,
-        minimum=1000,
+        default=timedelta(seconds=20),
+        minimum=timedelta(seconds=1),
         example="20s",
     )
-    reboot_timeout: int | None = optional_field(
+    reboot_timeout: timedelta | None = optional_field(
         "duration",
         "How long a guest that reboots, or writes much, may fail its checks. Default: 30min.",
-        minimum=0,
+        minimum=timedelta(0),
         example="1h",
     )
 

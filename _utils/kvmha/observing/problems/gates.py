@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from datetime import timedelta
 
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.immutable import immutable
@@ -26,7 +27,7 @@ class Gate:
     """Names from ``checks.CHECKS``, and the time until the gate is given up."""
 
     checks: tuple[str, ...]
-    deadline: Callable[[ClusterSpec], int]
+    deadline: Callable[[ClusterSpec], timedelta]
     waits_for: str
     is_validation: bool = False
 

@@ -4,9 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from datetime import timedelta
 
 from kvmha.core.errors import Problem
-from kvmha.core.values import duration, milliseconds
+from kvmha.core.values import (
+    MILLISECOND,
+    SECOND,
+    ZERO,
+    duration,
+    parse_duration,
+    span,
+)
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import CibSettings, CorosyncSettings, SbdDisks, Settings
@@ -86,7 +94,7 @@ def _votes(spec: ClusterSpec, expected: int) -> Iterator[str]:
 
 def _sbd(spec: ClusterSpec, settings: Mapping[str, str]) -> Iterator[str]:
     if spec.fencing.diskless:
-        seconds = (_ms(settings.get("SBD_WATCHDOG_TIMEOUT") or "5") or 0) // 1000
+        seconds = (_time(settings.get("SBD_WATCHDOG_TIMEOUT") or "5") or ZERO) // SECOND
         yield from _watchdog_problems(spec, seconds, "SBD configuration")
     listed = {path.strip() for path in settings.get("SBD_DEVICE", "").split(";") if path.strip()}
     if listed != set(spec.fencing.disks):
@@ -97,7 +105,7 @@ def _sbd(spec: ClusterSpec, settings: Mapping[str, str]) -> Iterator[str]:
             "(hint: sbd.managed)"
         )
     delay, least = settings.get("SBD_DELAY_START", "no"), timeouts.derive(spec).delay_start
-    short = delay.isdecimal() and 1 < int(delay) < least // 1000
+    short = delay.isdecimal() and 1 < int(delay) < least // SECOND
     if short or delay in ("no", "false", "off", "0", ""):
         yield (
             f"SBD_DELAY_START is {delay or 'unset'}, less than {duration(least)}: a node that"
@@ -130,13 +138,13 @@ def _watchdog_problems(spec: ClusterSpec, watchdog: int, where: str) -> Iterator
 def _with_timeouts_in_force(spec: ClusterSpec, snapshot: Snapshot) -> ClusterSpec:
     """Return ``spec`` with the timeouts of the slowest node and disk: fencing waits for those."""
     running = (it.corosync_settings for it in snapshot.each(Settings).values())
-    tokens = [it.token for it in running if it]
+    tokens = [span(it.token, MILLISECOND) for it in running if it]
     corosync = replace(spec.corosync, token=max([spec.corosync.token, *tokens]))
     sbd = spec.fencing.sbd
     if sbd is None:
         return replace(spec, corosync=corosync)
     waits = [
-        max(watchdog, -(-msgwait // 2)) * 1000
+        span(max(watchdog, -(-msgwait // 2)), SECOND)
         for disks in snapshot.each(SbdDisks).values()
         for watchdog, msgwait in disks.sbd_timeouts.values()
     ]
@@ -154,7 +162,7 @@ def _properties(spec: ClusterSpec, properties: Mapping[str, str]) -> Iterator[st
         )
     if spec.fencing.diskless and properties.get(name) != "-1":
         yield from _short(properties, name, least.watchdog_fencing, default="0")
-    elif not spec.fencing.diskless and _ms(properties.get(name, "0")) != 0:
+    elif not spec.fencing.diskless and _time(properties.get(name, "0")) != ZERO:
         yield (
             f"{name} is {properties[name]} although fencing devices exist: a node is considered "
             "down without having been fenced"
@@ -175,15 +183,17 @@ def _constraints(cib: CibSettings) -> Iterator[str]:
             yield f"no {kind} constraint ensures that {resource} {relation} {base} (hint: {_MEND})"
 
 
-def _short(properties: Mapping[str, str], name: str, least: int, *, default: str) -> Iterator[str]:
+def _short(
+    properties: Mapping[str, str], name: str, least: timedelta, *, default: str
+) -> Iterator[str]:
     value = properties.get(name, default)
-    if (_ms(value) or 0) < least:
+    if (_time(value) or ZERO) < least:
         observed = value if name in properties else f"unset, so {default}"
         yield f"{name} is {observed}, less than the {duration(least)} that fencing takes here"
 
 
-def _ms(value: str) -> int | None:
+def _time(value: str) -> timedelta | None:
     try:
-        return milliseconds(value, unit="s")
+        return parse_duration(value, unit="s")
     except ValueError:
         return None

@@ -30,7 +30,7 @@ _MONTH = 31 * 86_400
 def figures(here: NodeContext) -> Figures:
     """Return this host's figures, without the storage that does not respond in time."""
     cluster, mounted = here.cluster, host.mounts()
-    seconds = cluster.deadlines.check / 1000
+    seconds = cluster.deadlines.check.total_seconds()
     readers = {
         item.mount: partial(_of_filesystem, item, seconds)
         for item in cluster.storage.filesystems

@@ -46,7 +46,13 @@ def observe(
     if vms is not None:
         spec = replace(spec, vms=tuple(vm for vm in spec.vms if vm.name in vms))
     look = Look(
-        node, spec, seconds or spec.deadlines.check / 1000, planned, all_drift, differs, usage
+        node,
+        spec,
+        seconds or spec.deadlines.check.total_seconds(),
+        planned,
+        all_drift,
+        differs,
+        usage,
     )
     later = [aspect for aspect in _LATER if aspect in aspects]
     together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}

@@ -232,7 +232,7 @@ def least_used(job: Job) -> str:
 def _put_on(trial: Trial, node: str) -> None:
     """The confirmation permits a restart of the test's VM, and of no other."""
     move.apply(trial.with_vm(), [NAME], to=node, confirm=NAME, test=False)
-    master, limit = trial.with_vm(), trial.cluster.deadlines.resources / 1000
+    master, limit = trial.with_vm(), trial.cluster.deadlines.resources.total_seconds()
     master.wait(lambda: "\n".join(validate(master)), timeout=limit, interval=2)
 
 
@@ -242,7 +242,7 @@ def _await_guest(trial: Trial) -> None:
     def missing() -> str:
         return "\n".join(check_gate(master, "guests", writing=True)["problems"])
 
-    master.wait(missing, timeout=trial.cluster.deadlines.heartbeat / 1000, interval=2)
+    master.wait(missing, timeout=trial.cluster.deadlines.heartbeat.total_seconds(), interval=2)
 
 
 def recover(trial: Trial, earlier: AcceptanceRecord | None) -> None:

@@ -18,6 +18,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.typed_values import duration_of
+from kvmha.core.values import ZERO
 from kvmha.core.wait import eventually
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
@@ -114,7 +115,9 @@ def apply(
         return others
     if _is_erased(cib.parse(pacemaker.require_cib(runner))):
         eventually(
-            lambda: _clean_up(runner), timeout=here.spec.deadlines.resources / 1000, interval=5
+            lambda: _clean_up(runner),
+            timeout=here.spec.deadlines.resources.total_seconds(),
+            interval=5,
         )
         runner.run(["stonith_admin", "--cleanup", "--history=*"])  # tried without a device
     edit = partial(_cib, runner, here, objects["cib"], only)
@@ -233,8 +236,8 @@ def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
     former = {vm_resource(old) for vm in spec.vms for old in vm.former_names if old != vm.name}
     for change in changes:
         name = re.sub("^cib:property/(stonith|fencing)-", "", change.address)
-        least = 0 if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, 0)
-        is_short = least and (duration_of(change.new) or 0) < least
+        least = ZERO if "fencing" in spec.as_found or change.new == "-1" else waits.get(name, ZERO)
+        is_short = least and (duration_of(change.new) or ZERO) < least
         has_moved = change.at.key == "param/config" and change.old in homes
         has_moved |= change.action is Action.CREATE and change.at.name in former
         if is_short or has_moved or (change.address in needed and change.new is None):

@@ -29,7 +29,7 @@ def fence_and_measure(here: NodeContext, vm: str, node: str) -> failover.Times:
         is_lost=lambda: node not in corosync.status(here.runner)["members"],
         hosts_now=hosts_now,
         node=node,
-        timeout=here.cluster.deadlines.failover / 1000,
+        timeout=here.cluster.deadlines.failover.total_seconds(),
     )
 
 

@@ -134,7 +134,7 @@ def _prove(job: Job, vm: str, victim: str) -> failover_result.FailoverResult:
     """Have a survivor fence ``victim`` and time what follows; wait until all is whole again."""
     master, cluster, pillar = job.master, job.cluster, job.pillar
     watcher = next(node.name for node in cluster.nodes if node.name != victim)
-    limit = cluster.deadlines.failover / 1000
+    limit = cluster.deadlines.failover.total_seconds()
     master.progress(f"failover: {watcher} fences {victim}, the host of {vm}")
     times = job.ask(watcher, fence_and_measure, vm, victim)
     if not cluster.node(times.host):

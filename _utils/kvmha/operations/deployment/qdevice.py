@@ -70,7 +70,7 @@ def apply(
 def _authority(master: Master, cluster: ClusterSpec) -> str | Unknown:
     """Ask the server for its certificate. A plan can do without it, so the wait is short."""
     server, name = cluster.qdevice.minion, cluster.cluster.name
-    nodes = replace(Nodes.by_id(master, [server]), patience=cluster.deadlines.check / 1000)
+    nodes = replace(Nodes.by_id(master, [server]), patience=cluster.deadlines.check.total_seconds())
     answer = nodes.try_each([server], qdevice_minion.authority, name)[server]
     if isinstance(answer, Unknown) and answer != SILENT:  # no modules yet, or an old pillar
         master.sync_minions([server])

@@ -9,6 +9,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
+from kvmha.core.values import ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import EVERYWHERE, NETWORK_LOSS, DrillStep, selector
 from kvmha.observing.facts.snapshot import Snapshot
@@ -89,7 +90,7 @@ def resolve(step: DrillStep, spec: ClusterSpec, snapshot: Snapshot) -> Action:
     if "vm" in arguments:
         arguments["vm"] = vm_of(str(arguments["vm"]), spec)
     cuts = _cuts(step, node, peers, spec)
-    return Action(step.fault, node, arguments, cuts, wait=(step.wait or 0) / 1000)
+    return Action(step.fault, node, arguments, cuts, wait=(step.wait or ZERO).total_seconds())
 
 
 def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:

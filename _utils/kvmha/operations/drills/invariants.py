@@ -13,6 +13,7 @@ from dataclasses import field
 from itertools import combinations
 
 from kvmha.core.immutable import immutable
+from kvmha.core.values import SECOND
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
@@ -67,11 +68,10 @@ def terms_of(spec: ClusterSpec, *, fencing: bool = True) -> Terms:
     """Return what is watched in the cluster of ``spec``."""
     rules: Rules = rules_of(spec, fencing=fencing)
     derived = timeouts.derive(spec)
-    detection = (derived.token + derived.consensus) / 1000
-    stop = max((vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms), default=20_000) / 1000
-    fence = (
-        detection + (derived.stonith_timeout + derived.delay_max + derived.priority_delay) / 1000
-    )
+    detection = (derived.token + derived.consensus).total_seconds()
+    stop = max(map(migration_time.to_stop, spec.vms), default=20 * SECOND).total_seconds()
+    delays = derived.delay_max + derived.priority_delay
+    fence = detection + (derived.stonith_timeout + delays).total_seconds()
     disks: dict[str, list[str]] = {}
     for vm in spec.vms:
         for disk in vm.disks:
@@ -93,7 +93,7 @@ def terms_of(spec: ClusterSpec, *, fencing: bool = True) -> Terms:
 def _migration(spec: ClusterSpec, vm: Vm) -> float:
     """Return the seconds within which Pacemaker ends a live migration of ``vm``."""
     source = migration_time.to_target(spec, vm)
-    return (source + (vm.migrate_from_timeout or vm.start_timeout)) / 1000 + _OBSERVATION
+    return (source + (vm.migrate_from_timeout or vm.start_timeout)).total_seconds() + _OBSERVATION
 
 
 _OBSERVATION = 30.0  # what observing and Pacemaker's own thinking may take on a busy host

@@ -14,6 +14,7 @@ from kvmha.core.change import Disruption
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import to_dict
 from kvmha.core.unknown import Unknown
+from kvmha.core.values import MILLISECOND
 from kvmha.jobs import attendant, gather, lock
 from kvmha.jobs.health import validate
 from kvmha.jobs.nodes import Nodes
@@ -161,11 +162,11 @@ def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> DrillRecord:
     now = datetime.now(timezone.utc)
     derived = timeouts.derive(cluster)
     settings = {
-        "token": f"{derived.token} ms",
-        "consensus": f"{derived.consensus} ms",
-        "watchdog": f"{derived.watchdog} ms",
-        "msgwait": f"{derived.msgwait} ms",
-        "stonith-timeout": f"{derived.stonith_timeout} ms",
+        "token": f"{derived.token // MILLISECOND} ms",
+        "consensus": f"{derived.consensus // MILLISECOND} ms",
+        "watchdog": f"{derived.watchdog // MILLISECOND} ms",
+        "msgwait": f"{derived.msgwait // MILLISECOND} ms",
+        "stonith-timeout": f"{derived.stonith_timeout // MILLISECOND} ms",
         "fencing": drill.fencing,
         "no-quorum-policy": Setting.from_drill(cluster, drill).rules.policy,
     }

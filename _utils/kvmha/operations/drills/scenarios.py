@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from kvmha.core.values import MINUTE
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import (
@@ -98,7 +99,7 @@ SHIPPED: tuple[Drill, ...] = (
         proves="When storage returns to one host before the others, no host is fenced.",
         steps=(
             _BASELINE,
-            DrillStep(name="let the array hang", fault=ARRAY_HANG, wait=60_000),
+            DrillStep(name="let the array hang", fault=ARRAY_HANG, wait=MINUTE),
             DrillStep(name="return it to one host", fault=ARRAY_RETURN, node="1"),
             _HEAL,
         ),

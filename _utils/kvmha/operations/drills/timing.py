@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from kvmha.core.immutable import immutable
+from kvmha.core.values import ZERO
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import (
@@ -85,7 +86,7 @@ class Timing:
 
     def limit(self, step: DrillStep, action: Action | None, healed: Sequence[Action] = ()) -> float:
         """Return the seconds within which the cluster has to stand after ``step``."""
-        patience, wait = self.patience(action, healed), (step.wait or 0) / 1000
+        patience, wait = self.patience(action, healed), (step.wait or ZERO).total_seconds()
         if action is None:
             return patience + (wait or (self.heal if step.heal else self.step))
         if action.fault in (*STORAGE_LOSS, NETWORK_LOSS):
@@ -103,16 +104,17 @@ class Timing:
 def timing_of(spec: ClusterSpec, *, fencing: bool) -> Timing:
     """Return the waits for the cluster of ``spec``, with fencing or without."""
     derived = timeouts.derive(spec)
-    detection = (derived.token + derived.consensus) / 1000
-    start = max((vm.start_timeout for vm in spec.vms), default=0) / 1000
-    stop = max((vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms), default=0) / 1000
-    delays = (derived.delay_max + derived.priority_delay) / 1000
-    fence = derived.stonith_timeout / 1000 + delays
-    back = spec.deadlines.failover / 1000
+    detection = (derived.token + derived.consensus).total_seconds()
+    start = max((vm.start_timeout for vm in spec.vms), default=ZERO).total_seconds()
+    stops = (vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms)
+    stop = max(stops, default=ZERO).total_seconds()
+    delays = (derived.delay_max + derived.priority_delay).total_seconds()
+    fence = derived.stonith_timeout.total_seconds() + delays
+    back = spec.deadlines.failover.total_seconds()
     step = 3 * detection + _BUSY + (fence + start + back if fencing else 0.0)
-    storage_loss = derived.storage_loss / 1000 or _STORAGE_LOSS
+    storage_loss = derived.storage_loss.total_seconds() or _STORAGE_LOSS
     # What fencing takes even if nothing fails; a power switch responds within _BUSY.
-    fixed = ((derived.msgwait or derived.watchdog_fencing) + derived.delay_max) / 1000
+    fixed = ((derived.msgwait or derived.watchdog_fencing) + derived.delay_max).total_seconds()
     return Timing(
         interval=3.0,
         steady=3,
@@ -120,7 +122,7 @@ def timing_of(spec: ClusterSpec, *, fencing: bool) -> Timing:
         monitor=detection + _MONITOR,
         join=3 * detection + _BUSY,
         step=step,
-        heal=3 * detection + _BUSY + start + spec.deadlines.membership / 1000 + back,
+        heal=3 * detection + _BUSY + start + spec.deadlines.membership.total_seconds() + back,
         stop=2 * stop + 4 * _BUSY,
         storage_loss=storage_loss,
         storage_failover=storage_loss + max(_RESTART, detection + fixed + _BUSY),
@@ -137,11 +139,11 @@ def worst_of(spec: ClusterSpec, drill: Drill) -> dict[str, dict[str, float]]:
     """
     guest_alone = all(step.fault in ("", *_MONITORED) for step in drill.steps)
     node = _node_parts(spec)
-    if waits := [step.wait or 0 for step in drill.steps if step.fault == NETWORK_LOSS]:
-        node = {"outage": max(waits) / 1000 or _OUTAGE, "recovery": RECOVERY}
+    if waits := [step.wait or ZERO for step in drill.steps if step.fault == NETWORK_LOSS]:
+        node = {"outage": max(waits).total_seconds() or _OUTAGE, "recovery": RECOVERY}
     worst = {}
     for vm in spec.vms:
-        start = {"start": vm.start_timeout / 1000}
+        start = {"start": vm.start_timeout.total_seconds()}
         worst[vm.name] = (_guest_parts(vm) if guest_alone else node) | start
     for tier in spec.tiers:
         if tier.vip:
@@ -178,7 +180,7 @@ def _node_parts(spec: ClusterSpec) -> dict[str, float]:
     parts = {"token": derived.token, "consensus": derived.consensus, "fencing": fence}
     if delays:
         parts["delays"] = delays
-    return {name: value / 1000 for name, value in parts.items()}
+    return {name: value.total_seconds() for name, value in parts.items()}
 
 
 def _guest_parts(vm: Vm) -> dict[str, float]:
@@ -187,4 +189,4 @@ def _guest_parts(vm: Vm) -> dict[str, float]:
         "monitor": vm.monitor_timeout,
         "stop": vm.stop_timeout + vm.forced_stop_timeout,
     }
-    return {name: value / 1000 for name, value in parts.items()}
+    return {name: value.total_seconds() for name, value in parts.items()}

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from datetime import timedelta
 
 from kvmha.core.address import NODE, PRIMITIVE, Address
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change
 from kvmha.core.typed_values import duration_of
-from kvmha.core.values import whole_seconds
+from kvmha.core.values import SECOND, ZERO, whole_seconds
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD, FencingDevice
@@ -17,7 +18,7 @@ from kvmha.stack.pacemaker.cib import watchdog_wait
 from kvmha.stack.resources.fencing import delays_of
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
-_SWITCH, _START = 3000, 4000
+_SWITCH, _START = 3 * SECOND, 4 * SECOND
 # Agents of management boards, which share the power supply of their host.
 _BOARD = re.compile(r"[_/](ipmi|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)")
 _KEYS = {  # that the time depends on, by kind
@@ -103,9 +104,10 @@ def _decides(at: Address) -> bool:
     return at.kind == "cib:fencing-level" or at.key in _KEYS.get(at.kind, ())
 
 
-def _delay(spec: ClusterSpec, device: FencingDevice) -> int:
+def _delay(spec: ClusterSpec, device: FencingDevice) -> timedelta:
     """Return the longest delay of ``device``: ``pcmk_delay_max`` includes the base."""
-    return max((duration_of(delay) or 0 for delay in delays_of(spec, device).values()), default=0)
+    delays = delays_of(spec, device).values()
+    return max((duration_of(delay) or ZERO for delay in delays), default=ZERO)
 
 
 def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
@@ -121,7 +123,7 @@ def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
         return None
     dead = set(boards(spec))
     # Without levels, Pacemaker may try the devices in any order. This is the slowest.
-    slowest = sorted(costs, key=lambda name: (name not in dead, -sum(costs[name])))
+    slowest = sorted(costs, key=lambda name: (name not in dead, -sum(costs[name], ZERO)))
     declared = levels_of(spec, node)
     levels = declared or [(name,) for name in slowest]
     working = [index for index, level in enumerate(levels) if dead.isdisjoint(level)]
@@ -129,7 +131,7 @@ def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
 
     def total(some_levels: Sequence[Sequence[str]], part: int) -> int:
         names = (name for level in some_levels for name in level if name in costs)
-        return whole_seconds(sum(costs[name][part] for name in names))
+        return whole_seconds(sum((costs[name][part] for name in names), ZERO))
 
     detection, start = whole_seconds(times.token + times.consensus), whole_seconds(_START)
     timeout = whole_seconds(times.stonith_timeout)

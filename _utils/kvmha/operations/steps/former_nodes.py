@@ -193,7 +193,7 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
         return "unclean" if now["quorate"] and any(state.get("unclean") for state in states) else ""
 
     with suppress(TimedOut):  # refused below
-        eventually(unfenced, timeout=spec.deadlines.membership / 1000, interval=3)
+        eventually(unfenced, timeout=spec.deadlines.membership.total_seconds(), interval=3)
     status = pacemaker.status(runner)
     for name in (node.get("uname") for node in former):
         state = status["nodes"].get(name, {})

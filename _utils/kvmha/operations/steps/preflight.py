@@ -170,7 +170,7 @@ def _clocks(spec: ClusterSpec, hosts: Hosts, window: float) -> list[Problem]:
         return []
     slow, *_, fast = sorted(hosts, key=lambda node: hosts[node].time)
     apart = hosts[fast].time - hosts[slow].time - window
-    if apart * 1000 <= spec.time.max_skew:
+    if apart <= spec.time.max_skew.total_seconds():
         return []
     allowed = duration(spec.time.max_skew)
     text = f"{slow} is at least {apart:.0f} s behind {fast}; the limit is {allowed}"

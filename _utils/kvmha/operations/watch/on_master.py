@@ -37,7 +37,7 @@ def follow(
     ``kvmha.operations.watch.watch``. Changes nothing.
     """
     pillar, cluster = master.cluster(spec)
-    nodes = Nodes.of(master, pillar, cluster, silent or cluster.deadlines.check / 1000)
+    nodes = Nodes.of(master, pillar, cluster, silent or cluster.deadlines.check.total_seconds())
     aspects = LOCAL | {Aspect.CONFIGURATION} if light else _SHOWN
 
     def snapshot() -> Snapshot:

@@ -8,6 +8,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
+from kvmha.core.values import MILLISECOND, SECOND
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.model.corosync import Corosync
@@ -55,9 +56,10 @@ def hold_sync_timeout(old: Section, new: Section, watchdog: int) -> tuple[str, .
         document.section("quorum").section("device") for document in map(copy.deepcopy, (old, new))
     ]
     current, desired = (
-        int(device.get("sync_timeout") or timeouts.SYNC_TIMEOUT) for device in devices
+        int(device.get("sync_timeout") or timeouts.SYNC_TIMEOUT // MILLISECOND)
+        for device in devices
     )
-    if not devices[0].get("model") or not current < watchdog * 1000 <= desired:
+    if not devices[0].get("model") or not current < watchdog * SECOND // MILLISECOND <= desired:
         return ()
     new.section("quorum").section("device").set("sync_timeout", str(current))
     return (
@@ -230,10 +232,11 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
 
 def _fit_device(builder: _Builder, spec: ClusterSpec) -> None:
     """Shorten the qdevice's timeouts for as long as the watchdog timeout requires it."""
-    sync, short = timeouts.derive(spec).sync_timeout, str(timeouts.SHORT_DEVICE_TIMEOUT)
+    sync = timeouts.derive(spec).sync_timeout
+    short = str(timeouts.SHORT_DEVICE_TIMEOUT // MILLISECOND)
     is_short = sync < timeouts.SYNC_TIMEOUT
     if is_short or builder.document.section("quorum").section("device").get("timeout") == short:
-        builder.set("quorum.device.sync_timeout", str(sync) if is_short else None)
+        builder.set("quorum.device.sync_timeout", str(sync // MILLISECOND) if is_short else None)
         if spec.corosync.quorum.device.timeout is None:
             builder.set("quorum.device.timeout", short if is_short else None)
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 from collections.abc import Iterator
+from datetime import timedelta
 from typing import Any
 
 from kvmha.core import values
@@ -101,7 +102,7 @@ def _walk_options(scope: type, place: tuple[str, ...], prefix: str) -> Iterator[
 def written(option: Option, value: Any) -> str:
     """Return ``value``, as the spec keeps it, in the words of corosync.conf."""
     if option.meta.kind == "duration":
-        return str(value // 1000 if option.path in _SECONDS else value)
+        return str(value // _unit(option))
     if option.meta.kind == "boolean":
         return _styles(option.path)[0 if value else 1]
     return scalar(value)
@@ -121,7 +122,7 @@ def pillar_value(option: Option, text: str) -> Any:
     value: Any = text
     is_number = text.isdecimal() and len(text) <= 20  # corosync's have at most 64 bits
     if option.meta.kind == "duration" and is_number:
-        value = values.duration(int(text) * (1000 if option.path in _SECONDS else 1))
+        value = values.duration(values.span(int(text), _unit(option)))
     elif option.meta.kind == "boolean":
         value = dict(zip(_styles(option.path), (True, False), strict=True)).get(text)
     elif option.meta.kind == "integer" and is_number:
@@ -147,7 +148,7 @@ def unwritable(scope: Any, place: str = "corosync") -> Iterator[Problem]:
                 yield from unwritable(item, f"{where}[{index}]")
         elif value is not None and (reason := _bad_value(written(option, value))):
             yield Problem(where, *reason)
-        elif option.path in _SECONDS and value and value > 0 and value % 1000:
+        elif option.path in _SECONDS and value and value > values.ZERO and value % values.SECOND:
             hint = "use whole seconds"
             yield Problem(where, "corosync measures this option in seconds", hint, "NOT_WRITABLE")
 
@@ -185,6 +186,10 @@ def repeats(scope: Any, place: str = "corosync") -> Iterator[Problem]:
             if other := known.get(f"{option.prefix}{key}"):
                 hint = f"move it to {'.'.join((place, *other.place))}"
                 yield Problem(f"{where}.{key}", "has its own pillar key", hint, "WORD_EXISTS")
+
+
+def _unit(option: Option) -> timedelta:
+    return values.SECOND if option.path in _SECONDS else values.MILLISECOND
 
 
 def _styles(path: str) -> tuple[str, str]:

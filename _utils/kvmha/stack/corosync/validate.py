@@ -10,6 +10,7 @@ from kvmha.core.values import duration, is_file_name
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import repeated, repeated_in
 from kvmha.model.rules import rule
+from kvmha.model.timeouts import least_consensus
 
 _NAME_LIMIT = 15
 _LINK_LIMIT = {"knet": 8, "udpu": 2, "udp": 2}
@@ -185,7 +186,7 @@ def cipher_needs_hash(spec: ClusterSpec) -> Iterator[Problem]:
 @rule("corosync.token", "corosync.consensus")
 def consensus_outlasts_token(spec: ClusterSpec) -> Iterator[Problem]:
     """Require ``consensus`` to be at least 1.2 times ``token`` (corosync.conf(5))."""
-    least = spec.corosync.token * 12 // 10
+    least = least_consensus(spec.corosync.token)
     consensus = spec.corosync.consensus
     if consensus is not None and consensus < least:
         message = f"{duration(consensus)} is less than 1.2 times the token"

@@ -10,6 +10,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.in_parallel import at_once
 from kvmha.core.runner import Runner
+from kvmha.core.values import SECOND
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST, SBD
@@ -53,7 +54,7 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
 def _lost_disks(spec: ClusterSpec) -> list[str]:
     """Return a problem if too few SBD disks are readable; the resource's monitor does not tell."""
     readers = {disk: partial(sbd.read_disk, disk) for disk in spec.fencing.disks}
-    readable, errors = at_once(readers, spec.deadlines.check / 1000)
+    readable, errors = at_once(readers, spec.deadlines.check.total_seconds())
     if spec.fencing.level(len(readable)) != LOST:
         return []
     return [f"SBD cannot fence: cannot read {', '.join(sorted(errors))} (hint: run sbd.status)"]
@@ -119,12 +120,12 @@ def test(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str, A
         raise KvmhaError(f"{node} was not fenced:\n{lines}", hint="fix these problems first")
     known = len(_events(pacemaker.status(runner), node))
     began = time.monotonic()
-    fencer.fence(runner, node, spec.deadlines.failover // 1000)
+    fencer.fence(runner, node, spec.deadlines.failover // SECOND)
     fenced = time.monotonic()
     events = _events(pacemaker.status(runner), node)
     if len(events) <= known:
         raise KvmhaError(f"{node} was fenced, but the cluster has no record of it")
-    eventually(lambda: _away(runner, node), timeout=spec.deadlines.failover / 1000)
+    eventually(lambda: _away(runner, node), timeout=spec.deadlines.failover.total_seconds())
     return {
         "node": node,
         "fenced": round(fenced - began, 1),

@@ -315,7 +315,7 @@ def test(runner: Runner, spec: ClusterSpec, node: str) -> dict[str, str]:
         )
     _refuse_unread(_slots(spec, node), f"cannot send a message to {node}")
     disks = [argument for device in spec.fencing.disks for argument in ("-d", device)]
-    limit = timeouts.derive(spec).msgwait / 1000 + 60
+    limit = timeouts.derive(spec).msgwait.total_seconds() + 60
     runner.run(["sbd", *disks, "message", node, "test"], timeout=limit)
     slots = _slots(spec, node)
     _refuse_unread(slots, f"{node} has not read its message")

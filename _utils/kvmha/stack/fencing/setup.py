@@ -106,7 +106,7 @@ def _with_disks(spec: ClusterSpec, setup: SbdSetup) -> SbdSetup:
     old = sorted({*setup.in_force, *setup.written} - {*wanted})
     aliases = {disk: names[real] for disk in old if (real := os.path.realpath(disk)) in names}
     checks = {disk: partial(_fault, spec, disk) for disk in (*old, *wanted)}
-    faults, errors = at_once(checks, spec.deadlines.check / 1000)
+    faults, errors = at_once(checks, spec.deadlines.check.total_seconds())
     faults |= {disk: f"{disk}: {error}" for disk, error in errors.items()}
     return replace(setup, aliases=aliases, unfit={it: faults[it] for it in checks if faults[it]})
 

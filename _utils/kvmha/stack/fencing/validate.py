@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import timedelta
 
 from kvmha.core.errors import Problem
 from kvmha.core.typed_values import duration_of
-from kvmha.core.values import boolean, duration, whole_seconds
+from kvmha.core.values import SECOND, ZERO, boolean, duration, whole_seconds
 from kvmha.model import timeouts
 from kvmha.model.cib.resources import Resource
 from kvmha.model.cluster import ClusterSpec
@@ -15,8 +16,8 @@ from kvmha.model.rules import objects_rule, rule
 from kvmha.model.storage import SHARED
 from kvmha.stack.resources.rules.objects import Objects, value_of
 
-_WATCHDOG_LEAST = 5_000
-_WATCHDOG_MOST = 600_000
+_WATCHDOG_LEAST = timedelta(seconds=5)
+_WATCHDOG_MOST = timedelta(seconds=600)
 _WATCHDOG = "fencing.sbd.watchdog_timeout"
 _STACKED = ("/dev/md", "/dev/drbd")
 
@@ -82,12 +83,13 @@ def watchdog_outlasts_the_qdevice(spec: ClusterSpec) -> Iterator[Problem]:
     """
     derived = timeouts.derive(spec)
     if spec.fencing.diskless and derived.sync_timeout >= derived.watchdog:
-        wait, most = duration(derived.sync_timeout), duration(max(derived.watchdog - 5000, 1000))
+        wait = duration(derived.sync_timeout)
+        most = duration(max(derived.watchdog - timeouts.SYNC_MARGIN, SECOND))
         message = (
             f"{duration(derived.watchdog)} is not longer than the qdevice's sync_timeout of {wait}"
         )
         hint = (
-            f"set it to {duration(derived.sync_timeout + 5000)}, or set "
+            f"set it to {duration(derived.sync_timeout + timeouts.SYNC_MARGIN)}, or set "
             f"corosync.quorum.device.sync_timeout to {most}"
         )
         yield Problem(_WATCHDOG, message, hint, "WATCHDOG_BEFORE_QDEVICE")
@@ -107,7 +109,7 @@ def watchdog_timeout_is_sane(spec: ClusterSpec) -> Iterator[Problem]:
     if not _WATCHDOG_LEAST <= timeout <= _WATCHDOG_MOST:
         hint = f"use a value from {duration(_WATCHDOG_LEAST)} to {duration(_WATCHDOG_MOST)}"
         yield Problem(place, f"{duration(timeout)} is out of range", hint, "WATCHDOG_TIMEOUT")
-    elif timeout % 1000:
+    elif timeout % SECOND:
         message = f"{duration(timeout)} is not a whole number of seconds"
         hint = f"set it to {whole_seconds(timeout)}s"
         yield Problem(place, message, hint, "WATCHDOG_TIMEOUT")
@@ -191,7 +193,7 @@ def watchdog_alone_does_not_fence(spec: ClusterSpec) -> Iterator[Problem]:
     Pacemaker exits (lib/common/watchdog.c).
     """
     for name, value in _watchdog_timeouts(spec):
-        if not spec.fencing.diskless and duration_of(value) != 0:
+        if not spec.fencing.diskless and duration_of(value) != ZERO:
             message = f"{value} is only valid with diskless SBD"
             hint = "remove this property, or set it to 0"
             yield Problem(f"cib.properties.{name}", message, hint, "WATCHDOG_FENCING")
@@ -206,8 +208,10 @@ def watchdog_fencing_has_time(spec: ClusterSpec) -> Iterator[Problem]:
     """
     sbd = spec.fencing.sbd
     for name, value in _watchdog_timeouts(spec):
-        time = -1 if str(value).strip() == "-1" else duration_of(value)
-        if sbd and spec.fencing.diskless and time != -1 and (time or 0) < 2 * sbd.watchdog_timeout:
+        if str(value).strip() == "-1":
+            continue
+        time = duration_of(value) or ZERO
+        if sbd and spec.fencing.diskless and time < 2 * sbd.watchdog_timeout:
             message = (
                 f"{value} is less than the {duration(2 * sbd.watchdog_timeout)} that watchdog "
                 "fencing takes"

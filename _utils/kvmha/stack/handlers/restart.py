@@ -84,5 +84,7 @@ def apply(
         moved = without_node(runner, todo.base, restart, tell)
     else:
         restart()
-    pacemaker.settle(runner, (migration_time.to_empty(spec) + spec.deadlines.resources) / 1000)
+    pacemaker.settle(
+        runner, (migration_time.to_empty(spec) + spec.deadlines.resources).total_seconds()
+    )
     return Plan(todo.changes, todo.base, placement=moved.placement)

@@ -6,13 +6,14 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import MISSING, asdict, field, fields, is_dataclass
+from dataclasses import MISSING, field, fields, is_dataclass
 from typing import Any
 
 from kvmha.core import serialize
 from kvmha.core.errors import Problem
 from kvmha.core.immutable import immutable
 from kvmha.core.secrets import without_secrets
+from kvmha.core.values import SECOND
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 
@@ -64,9 +65,9 @@ def _first_fingerprint(spec: ClusterSpec) -> str:
     """Return the fingerprint as release 6571236 computed it; its proofs have no ``parts``."""
     from kvmha.upgrades.failover_proofs import hashed_sections  # noqa: PLC0415 - ADR 80
 
-    whole = asdict(spec)
+    whole = {part: serialize.to_dict(getattr(spec, part)) for part in _PARTS}
     configured = {part: without_defaults(getattr(spec, part)) for part in _PARTS}
-    return _hash(hashed_sections({part: whole[part] for part in _PARTS}, configured))
+    return _hash(hashed_sections(whole, configured))
 
 
 def parts(spec: ClusterSpec) -> dict[str, str]:
@@ -83,7 +84,7 @@ def without_defaults(value: Any) -> Any:
     if isinstance(value, (list, tuple)):
         return [without_defaults(item) for item in value]
     if not is_dataclass(value):
-        return value
+        return serialize.to_dict(value)
     data = {}
     for key in fields(value):
         own = getattr(value, key.name)
@@ -162,5 +163,5 @@ def _downtime(spec: ClusterSpec) -> str:
     """Describe how long a VM is down when the test fences its host."""
     derived = timeouts.derive(spec)
     certain = derived.msgwait or derived.watchdog_fencing
-    length = f"about {certain // 1000} s" if certain else "as long as fencing takes"
+    length = f"about {certain // SECOND} s" if certain else "as long as fencing takes"
     return f"for {length}, plus its boot time on another node"

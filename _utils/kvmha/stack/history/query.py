@@ -12,7 +12,7 @@ from fnmatch import fnmatchcase
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
-from kvmha.core.values import age, milliseconds, utc
+from kvmha.core.values import age, parse_duration, utc
 from kvmha.stack.history.entry import (
     BEGUN,
     COMMAND,
@@ -102,7 +102,7 @@ def _words(entry: Entry) -> list[str]:
 
 def _time(argument: str, text: str, now: float) -> float:
     with suppress(ValueError):
-        return max(now - milliseconds(text) / 1000, 0)
+        return max(now - parse_duration(text).total_seconds(), 0)
     with suppress(ValueError):
         moment = datetime.fromisoformat(text.removesuffix("Z"))
         return min(max(moment.replace(tzinfo=moment.tzinfo or timezone.utc).timestamp(), 0), LATEST)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import Any
 
 from kvmha.core import records
@@ -56,7 +57,7 @@ class Timer:
         """Return path -> text of ``config``."""
         return {self.config: records.text_of(settings, sort_keys=True)}
 
-    def units(self, interval: int, more: str = "") -> dict[str, str]:
+    def units(self, interval: timedelta, more: str = "") -> dict[str, str]:
         """Return path -> text of the units; ``more`` are lines for the service."""
         head = f"{_OURS}[Unit]\nDescription={self.description}\n"
         return {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
+from datetime import timedelta
 from typing import Any
 
 from kvmha.core.plan import Plan
@@ -30,12 +31,12 @@ def checked(todo: Plan, family: str) -> Plan:
 
 
 def apply(
-    todo: Plan, family: str, salt: Mapping[str, Callable[..., Any]], milliseconds: int
+    todo: Plan, family: str, salt: Mapping[str, Callable[..., Any]], limit: timedelta
 ) -> None:
     """Install what ``plan`` found missing; ``salt`` is ``__salt__``. On Debian, nothing starts."""
     packages.remove_leftover()
     if missing := packages.missing(todo):
-        packages.in_time(milliseconds, lambda: _install(missing, family, salt["pkg.install"]))
+        packages.in_time(limit, lambda: _install(missing, family, salt["pkg.install"]))
         packages.refuse_if_missing(set(missing), set(salt["pkg.list_pkgs"]()))
 
 

@@ -14,6 +14,7 @@ import struct
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
+from datetime import timedelta
 from pathlib import Path
 from typing import TypeVar
 
@@ -81,7 +82,7 @@ def nothing_starts(path: str = POLICY) -> Iterator[None]:
         remove_leftover(path)
 
 
-def in_time(milliseconds: int, work: Callable[[], T]) -> T:
+def in_time(limit: timedelta, work: Callable[[], T]) -> T:
     """Return what ``work`` returns, a call of Salt's ``pkg`` module; or raise TimedOut.
 
     Only the wait ends. The work goes on in a thread that keeps this process alive, because a
@@ -90,8 +91,8 @@ def in_time(milliseconds: int, work: Callable[[], T]) -> T:
     pool = ThreadPoolExecutor(1)
     future = pool.submit(contextvars.copy_context().run, work)  # Salt's __salt__ is in the context
     pool.shutdown(wait=False)
-    if wait([future], milliseconds / 1000).not_done:
-        text = f"the package manager did not finish in {milliseconds / 1000:g} s, and still runs"
+    if wait([future], limit.total_seconds()).not_done:
+        text = f"the package manager did not finish in {limit.total_seconds():g} s, and still runs"
         hint = "'ps axf' shows what it waits for; repeat the command when it has ended"
         raise TimedOut(text, hint=hint)
     return future.result()

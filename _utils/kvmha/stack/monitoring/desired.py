@@ -8,7 +8,7 @@ from typing import Any
 from kvmha.core import records
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.core.values import duration
+from kvmha.core.values import SECOND, duration
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.host.desired_timer import Settings, Timer
 from kvmha.stack.host.platforms import Platform
@@ -76,7 +76,7 @@ def files(here: Here) -> dict[str, str]:
         return config
     interval = here.spec.monitoring.interval
     # A look that hangs ends before the next: figures that are late tell that by their age.
-    limits = f"IOSchedulingClass=idle\nTimeoutStartSec={duration(max(interval, 30_000))}\n"
+    limits = f"IOSchedulingClass=idle\nTimeoutStartSec={duration(max(interval, 30 * SECOND))}\n"
     return config | METRICS.units(interval, limits)
 
 

@@ -137,8 +137,8 @@ def short_timeouts(
     for name, attributes in ops:
         advised = _advised_timeout(metadata, name, attributes)
         try:
-            given = typed_values.milliseconds(attributes["timeout"])
-            enough = advised is None or given >= typed_values.milliseconds(advised)
+            given = typed_values.parse_duration(attributes["timeout"])
+            enough = advised is None or given >= typed_values.parse_duration(advised)
         except (KeyError, ValueError):
             continue
         if not enough:

@@ -135,8 +135,10 @@ def _settings(item: Any, path: _Path) -> Iterator[tuple[_Path, tuple[str, Any]]]
                 left = {other: text for other, text in value.items() if other != key}
                 yield (*path, name, key), (str(entry), left)
         elif not meta.many:
-            other = f"{value}-" if isinstance(value, str) else value + 1
-            yield (*path, name), (str(written(value, meta)), other if meta.required else default)
+            other = default
+            if meta.required:
+                other = f"{value}-" if isinstance(value, str) else value + 1
+            yield (*path, name), (str(written(value, meta)), other)
 
 
 def _path(place: str) -> _Path:

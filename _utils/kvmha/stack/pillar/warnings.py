@@ -5,9 +5,10 @@ from __future__ import annotations
 import difflib
 import re
 from collections.abc import Iterator
+from datetime import timedelta
 
 from kvmha.core.errors import Problem
-from kvmha.core.values import duration, rounded_size, size
+from kvmha.core.values import ZERO, duration, rounded_size, size
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.devices import devices, of_kind
@@ -27,7 +28,7 @@ _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _MAPPER = "/dev/mapper/"
 _DRBD = re.compile(r"/dev/drbd[\d/_]")
 _LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s
-_STOP_WITH_AGENT = 90_000  # the 60 s of ``_stops``, and time to shut down
+_STOP_WITH_AGENT = timedelta(seconds=90)  # the 60 s of ``_stops``, and time to shut down
 
 
 def warnings(spec: ClusterSpec) -> list[Problem]:
@@ -134,7 +135,7 @@ def _qdevice(spec: ClusterSpec) -> Iterator[Problem]:
             f"{duration(times.watchdog)} is shorter than the qdevice's sync_timeout of "
             f"{duration(times.sync_timeout)}, so SBD resets every host that loses the SBD disks"
         )
-        hint = f"set it to {duration(times.sync_timeout + 5000)}"
+        hint = f"set it to {duration(times.sync_timeout + timeouts.SYNC_MARGIN)}"
         if spec.corosync.quorum.device.sync_timeout:
             hint += ", or remove corosync.quorum.device.sync_timeout"
         yield Problem("fencing.sbd.watchdog_timeout", message, hint, "SBD_DISTRUSTS_QDEVICE")
@@ -156,7 +157,7 @@ def _stops(spec: ClusterSpec) -> Iterator[Problem]:
 
 def _storage_failover(spec: ClusterSpec) -> Iterator[Problem]:
     limit, path = timeouts.derive(spec).storage_loss, timeouts.path_failover(spec)
-    if 0 < limit < 2 * path:
+    if ZERO < limit < 2 * path:
         message = (
             f"{duration(limit)} leaves little room for a path failover, which takes up to "
             f"{duration(path)}: the loss of one path could fence a host"

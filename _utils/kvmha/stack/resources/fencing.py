@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import timedelta
 
-from kvmha.core.values import whole_seconds
+from kvmha.core.values import ZERO, whole_seconds
 from kvmha.model import timeouts
 from kvmha.model.cib import FencingLevel
 from kvmha.model.cib.parts import NvSet
@@ -55,7 +56,7 @@ def properties(spec: ClusterSpec) -> dict[str, str]:
 
 def rsc_defaults(spec: ClusterSpec) -> dict[str, str]:
     """Return the defaults of all resources."""
-    weighed = timeouts.derive(spec).priority_delay > 0
+    weighed = timeouts.derive(spec).priority_delay > ZERO
     # Above the largest preference, so that a VM stays where it is when a node comes back.
     return {"resource-stickiness": "200", **(PRIORITY if weighed else {})}
 
@@ -166,5 +167,5 @@ def resource_id(name: str) -> str:
     return f"fencing-{name}"
 
 
-def _seconds(ms: int) -> str:
-    return f"{whole_seconds(ms)}s"
+def _seconds(time: timedelta) -> str:
+    return f"{whole_seconds(time)}s"

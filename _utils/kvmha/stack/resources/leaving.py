@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from datetime import timedelta
 from typing import Any
 
 from kvmha.core.plan import Plan
 from kvmha.core.typed_values import duration_of
-from kvmha.core.values import duration, whole_seconds
+from kvmha.core.values import SECOND, ZERO, duration, whole_seconds
 from kvmha.model.cib import Cib
 from kvmha.model.cib.resources import Resource
 from kvmha.model.vms import Vm
@@ -38,11 +39,11 @@ def with_stop_timeouts(plan: Plan, root: Any, vms: Sequence[Vm]) -> tuple[Plan, 
         old, seconds = known.get(primitive.get("id")), whole_seconds(vm.stop_timeout)
         if not old or seconds in (0, old.stop_timeout) or old.stops() not in impact:
             continue
-        forced = _stop_limit(primitive) - old.stop_timeout * 1000
-        if primitive.get("provider") == OURS and forced > 0:  # else ``cib`` has set its own
+        forced = _stop_limit(primitive) - old.stop_timeout * SECOND
+        if primitive.get("provider") == OURS and forced > ZERO:  # else ``cib`` has set its own
             impact[impact.index(old.stops())] = replace(old, stop_timeout=seconds).stops()
             params = values({"shutdown_timeout": str(seconds)})
-            ops = (op("stop", duration(seconds * 1000 + forced)),)
+            ops = (op("stop", duration(seconds * SECOND + forced)),)
             resources.append(Resource(id=primitive.get("id"), agent=AGENT, params=params, ops=ops))
     timeouts = of_words(Cib(resources=tuple(resources)), unmanaged="keep") if resources else None
     return replace(plan, impact=tuple(impact)), timeouts
@@ -55,6 +56,6 @@ def _primitives(root: Any, vms: Sequence[Vm]) -> Iterator[tuple[Vm, Any]]:
             yield by_id[primitive.get("id")], primitive
 
 
-def _stop_limit(primitive: Any) -> int:
+def _stop_limit(primitive: Any) -> timedelta:
     timeouts = primitive.xpath("operations/op[@name='stop']/@timeout")
-    return max((duration_of(str(timeout)) or 0 for timeout in timeouts), default=0)
+    return max((duration_of(str(timeout)) or ZERO for timeout in timeouts), default=ZERO)

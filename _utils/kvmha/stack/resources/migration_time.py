@@ -1,21 +1,23 @@
-"""How long migrations, stops and emptying a host may take. In milliseconds, unless stated."""
+"""How long migrations, stops and emptying a host may take."""
 
 from __future__ import annotations
 
+from datetime import timedelta
+
+from kvmha.core.values import MILLISECOND, MINUTE, SECOND, ZERO, rounded_down, span
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 
 DEFAULT_LIMIT = 2
-ABORT = 30_000  # the agent aborts a migration this long before its timeout
+ABORT = timedelta(seconds=30)  # the agent aborts a migration this long before its timeout
 # In minutes, from Pacemaker's default of shutdown-escalation. One more VM rarely needs the next.
 SHUTDOWN_STEPS = tuple(20 << step for step in range(10))
 _GIGABIT = 100  # MiB per second
 _PASSES = 3  # the memory that a busy guest changes is sent again
-_MINUTE = 60_000
 _FEW = 16  # VMs whose starts and stops ``deadlines.resources`` covers
 
 
-def to_target(spec: ClusterSpec, vm: Vm) -> int:
+def to_target(spec: ClusterSpec, vm: Vm) -> timedelta:
     """Return the timeout for ``vm`` to leave its host while other migrations share the link.
 
     The link is taken to carry 1 Gbit/s, or the bandwidth of one migration if that is more.
@@ -24,41 +26,42 @@ def to_target(spec: ClusterSpec, vm: Vm) -> int:
     most = (int(own) if own.isdecimal() else 0) or spec.libvirt.migration.bandwidth or _GIGABIT
     rate = min(most << 20, (max(most, _GIGABIT) << 20) // at_once(spec) or 1)
     minutes = -(-_PASSES * vm.memory // (rate * 60))
-    return (vm.migrate_to_timeout or max(vm.stop_timeout, minutes * _MINUTE)) + ABORT
+    return (vm.migrate_to_timeout or max(vm.stop_timeout, span(minutes, MINUTE))) + ABORT
 
 
-def to_empty(spec: ClusterSpec) -> int:
+def to_empty(spec: ClusterSpec) -> timedelta:
     """Return the time for all VMs to move, and then to stop one tier after the other."""
-    return _of_all(spec) + sum(
+    stops = (
         max(vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms if vm.tier == tier)
         for tier in {vm.tier for vm in spec.vms}
     )
+    return sum(stops, _of_all(spec))
 
 
 def to_settle(spec: ClusterSpec) -> int:
     """Return the seconds for the cluster to finish a change that may move all VMs."""
-    return (_of_all(spec) + spec.deadlines.resources) // 1000
+    return (_of_all(spec) + spec.deadlines.resources) // SECOND
 
 
 def shutdown_minutes(spec: ClusterSpec) -> int:
     """Return the minutes that Pacemaker gets to empty a host that shuts down."""
-    needed = (to_empty(spec) + spec.deadlines.resources) / _MINUTE if _of_all(spec) else 0
+    needed = (to_empty(spec) + spec.deadlines.resources) / MINUTE if _of_all(spec) else 0
     return next((step for step in SHUTDOWN_STEPS if step >= needed), SHUTDOWN_STEPS[-1])
 
 
-def _of_all(spec: ClusterSpec) -> int:
+def _of_all(spec: ClusterSpec) -> timedelta:
     """Return the time for all VMs to leave one host; at worst, the slowest begins last."""
-    *others, slowest = sorted(to_target(spec, vm) for vm in spec.vms if vm.migrate) or [0]
-    return sum(others) // at_once(spec) + slowest + _in_turn(spec)
+    *others, slowest = sorted(to_target(spec, vm) for vm in spec.vms if vm.migrate) or [ZERO]
+    return rounded_down(sum(others, ZERO) // at_once(spec), MILLISECOND) + slowest + _in_turn(spec)
 
 
-def _in_turn(spec: ClusterSpec) -> int:
+def _in_turn(spec: ClusterSpec) -> timedelta:
     """Return the time to start or restart many VMs: a busy host runs one action at a time."""
     times = sorted(
-        vm.start_timeout + (0 if vm.migrate else vm.stop_timeout + vm.forced_stop_timeout)
+        vm.start_timeout + (ZERO if vm.migrate else vm.stop_timeout + vm.forced_stop_timeout)
         for vm in spec.vms
     )
-    return sum(times[_FEW:])
+    return sum(times[_FEW:], ZERO)
 
 
 def at_once(spec: ClusterSpec) -> int:
@@ -73,6 +76,6 @@ def at_once(spec: ClusterSpec) -> int:
     return number or 1 << (len(spec.vms) - 1).bit_length()
 
 
-def to_stop(vm: Vm) -> int:
-    """Return the milliseconds for the guest's shutdown, and for the forced stop after it."""
+def to_stop(vm: Vm) -> timedelta:
+    """Return the time for the guest's shutdown, and for the forced stop after it."""
     return vm.stop_timeout + vm.forced_stop_timeout

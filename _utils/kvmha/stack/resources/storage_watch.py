@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 
 from kvmha.core.immutable import immutable
+from kvmha.core.values import SECOND
 from kvmha.model import timeouts
 from kvmha.model import volumes as model_volumes
 from kvmha.model.cib import Constraint
@@ -67,7 +68,7 @@ def resources(spec: ClusterSpec) -> list[Resource]:
     params = {
         "disks": " ".join(f"{each.name}={';'.join(each.disks)}" for each in storage),
         "holds": " ".join(f"{each.name}={';'.join(each.holds)}" for each in storage if each.holds),
-        "timeout": str(timeouts.derive(spec).storage_loss // 1000),
+        "timeout": str(timeouts.derive(spec).storage_loss // SECOND),
     }
     ops = (op("start", "60s"), op("stop", "60s"), op("monitor", "60s", interval="5s"))
     return [clone(Resource(id=WATCH, agent=AGENT, params=values(params), ops=ops))]

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from kvmha.core.names import VM_PREFIX
 from kvmha.core.typed_values import duration_of
-from kvmha.core.values import duration, whole_seconds
+from kvmha.core.values import MILLISECOND, ZERO, duration, whole_seconds
 from kvmha.model.cib import Constraint
 from kvmha.model.cib.parts import Condition, Rule
 from kvmha.model.cib.resources import Resource
@@ -61,7 +63,7 @@ def primitive(spec: ClusterSpec, vm: Vm, stickiness: str | None = None) -> Resou
     takes too long fences the node, so it has time to power the VM off after the guest's own time.
     """
     stopping = vm.stop_timeout + vm.forced_stop_timeout
-    forced = 0 if _has_own(spec, vm, "stop", stopping) else vm.forced_stop_timeout
+    forced = ZERO if _has_own(spec, vm, "stop", stopping) else vm.forced_stop_timeout
     leaving = migration_time.to_target(spec, vm)
     if vm.migrate_to_timeout and _has_own(spec, vm, "migrate_to", leaving):
         leaving = vm.migrate_to_timeout
@@ -163,7 +165,7 @@ def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
     return after(vm.resource, filesystem.resource, f"disk-{filesystem.name}")
 
 
-def _has_own(spec: ClusterSpec, vm: Vm, action: str, ours: int) -> bool:
+def _has_own(spec: ClusterSpec, vm: Vm, action: str, ours: timedelta) -> bool:
     """Return True if ``cib`` sets another timeout; the agent then divides that time itself."""
     overrides = (item for item in flatten(spec.cib.resources) if item.id == vm.resource)
     timeouts = (each.timeout for item in overrides for each in item.ops if each.name == action)
@@ -177,7 +179,7 @@ def _migration(spec: ClusterSpec) -> dict[str, str]:
         "migration_transport": migration.transport,
         "migration_user": migration.user,
         "migration_speed": migration.bandwidth,
-        "migration_downtime": migration.downtime,
+        "migration_downtime": (migration.downtime or ZERO) // MILLISECOND,
         "migrate_options": migration.options,
     }
     return {name: str(value) for name, value in params.items() if value}

@@ -61,4 +61,4 @@ def wait_online(runner: Runner, spec: ClusterSpec, name: str) -> None:
         is_there = node.get("online") and not node.get("pending")
         return "" if is_there else f"{name} is not online in Pacemaker"
 
-    eventually(missing, timeout=spec.deadlines.membership / 1000)
+    eventually(missing, timeout=spec.deadlines.membership.total_seconds())

@@ -44,7 +44,7 @@ flock "$1/answers" true
 
 def before_reading(spec: ClusterSpec, filesystem: Filesystem) -> None:
     """Call ``require`` so that a read after it still ends within ``deadlines.check``."""
-    require(filesystem, _SHARE * spec.deadlines.check / 1000)
+    require(filesystem, _SHARE * spec.deadlines.check.total_seconds())
 
 
 def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> None:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.core.values import whole_seconds
+from kvmha.core.values import SECOND, duration, whole_seconds
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import repeated, repeated_in
 from kvmha.model.rules import rule
@@ -90,9 +90,9 @@ def iscsi_times_are_seconds(spec: ClusterSpec) -> Iterator[Problem]:
     for index, target in enumerate(spec.storage.iscsi.targets):
         for name in ("replacement_timeout", "noop_interval", "noop_timeout"):
             value = getattr(target, name)
-            if isinstance(value, int) and value % 1000:
+            if value and value % SECOND:
                 place = f"{_TARGETS}[{index}].{name}"
-                message = f"{value}ms is not a whole number of seconds"
+                message = f"{duration(value)} is not a whole number of seconds"
                 yield Problem(place, message, f"for example {whole_seconds(value)}s", "NOT_SECONDS")
 
 

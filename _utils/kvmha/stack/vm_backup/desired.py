@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import Any
 
 from kvmha.stack.host.desired_timer import Settings, Timer
@@ -20,4 +21,4 @@ DIRECTORY_ERROR = "/run/kvmha/backup-directory-error"
 def files(document: Mapping[str, Any], node: str) -> dict[str, str]:
     """Return path -> text of the timer's files; ``document`` is the pillar's."""
     settings = TIMER.settings(Settings(node, document))
-    return settings | TIMER.units(1000 * TICK_SECONDS)
+    return settings | TIMER.units(timedelta(seconds=TICK_SECONDS))

@@ -12,6 +12,7 @@ from dataclasses import fields
 from datetime import datetime, timedelta
 
 from kvmha.core.immutable import immutable
+from kvmha.core.values import SECOND, ZERO, rounded_down
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vm_backups import VmBackup
 from kvmha.model.vms import Vm
@@ -22,7 +23,7 @@ LONGEST_CHAIN = 100  # backups, with the full one
 _PLANNED_CHAIN = 72  # leaves room for those that are taken by hand
 _RETRY_SECONDS = (240, 900, 3600, 4 * 3600)  # by the number of failures in a row
 _HEAD_START = TICK_SECONDS + 60  # of incremental backups: by then all nodes have queued theirs
-_DAY = 86_400_000
+_DAY = timedelta(days=1)
 _SUNDAY = datetime(1970, 1, 4)  # on which weeks begin
 _LAST_TIME = 2.0**33  # a manifest may have any number
 _UNKNOWN_SIZE = 64 << 30  # of a disk that has none in the pillar
@@ -30,11 +31,11 @@ _UNKNOWN_SIZE = 64 << 30  # of a disk that has none in the pillar
 
 @immutable
 class Policy:
-    """The settings of one VM. Intervals are milliseconds, ``rate`` is bytes/s, and 0 is none."""
+    """The settings of one VM. ``rate`` is bytes/s, and zero is none."""
 
-    every: int
-    full_every: int
-    prove_every: int
+    every: timedelta
+    full_every: timedelta
+    prove_every: timedelta
     hour: int
     rate: int
     keep: int
@@ -59,18 +60,20 @@ def policy(spec: ClusterSpec, vm: str) -> Policy:
     own = next((it.backup for it in spec.vms if it.name == vm), None) or VmBackup()
     values = vars(common) | {key: value for key, value in vars(own).items() if value is not None}
     if vm in common.exclude:
-        values |= {"every": 0, "prove_every": 0}
+        values |= {"every": ZERO, "prove_every": ZERO}
     elif common.vms and vm not in common.vms:
         values |= {"every": own.every, "prove_every": own.prove_every}
     if not own.prove:
-        values["prove_every"] = 0
-    if longest := _PLANNED_CHAIN * (values["every"] or 0):
-        values["full_every"] = min(values["full_every"], longest // _DAY * _DAY or longest)
-    return Policy(*(values[key.name] or 0 for key in fields(Policy)))
+        values["prove_every"] = ZERO
+    values |= {key: values[key] or ZERO for key in ("every", "prove_every")}
+    values["rate"] = values["rate"] or 0
+    if longest := _PLANNED_CHAIN * values["every"]:
+        values["full_every"] = min(values["full_every"], rounded_down(longest, _DAY) or longest)
+    return Policy(**{key.name: values[key.name] for key in fields(Policy)})
 
 
-def intervals(spec: ClusterSpec, vm: str) -> dict[str, int]:
-    """Return the milliseconds between two runs of each kind that is scheduled for ``vm``."""
+def intervals(spec: ClusterSpec, vm: str) -> dict[str, timedelta]:
+    """Return the time between two runs of each kind that is scheduled for ``vm``."""
     rules = policy(spec, vm)
     every = {BACKUP: rules.every, PROOF: rules.prove_every}
     return {kind: interval for kind, interval in every.items() if interval}
@@ -122,8 +125,8 @@ def overdue(spec: ClusterSpec, vm: str, history: History, now: float, since: flo
     return [
         kind
         for kind, interval in intervals(spec, vm).items()
-        for attempts in [history.of(kind)]
-        if since and now - (attempts.good.time or attempts.scheduled or since) > 2 * interval / 1000
+        for attempts, limit in [(history.of(kind), 2 * interval.total_seconds())]
+        if since and now - (attempts.good.time or attempts.scheduled or since) > limit
     ]
 
 
@@ -175,11 +178,11 @@ class _Cycle:
     """Intervals of ``length`` that begin ``offset`` late. A run ``spares`` a time after it."""
 
     rules: Policy
-    length: int
-    offset: int
-    spares: int
+    length: timedelta
+    offset: timedelta
+    spares: timedelta
 
-    def number(self, time: float, later: int = 0) -> int:
+    def number(self, time: float, later: timedelta = ZERO) -> int:
         return _number(self.rules, self.length, time, later - self.offset)
 
     def is_due(self, last: float, now: float) -> bool:
@@ -218,9 +221,9 @@ def _size(vm: Vm) -> int:
     return sum(disk.size or _UNKNOWN_SIZE for disk in vm.disks)
 
 
-def _number(rules: Policy, length: int, time: float, later: int = 0) -> int:
+def _number(rules: Policy, length: timedelta, time: float, later: timedelta = ZERO) -> int:
     """Return which interval of ``length`` has the local time that is ``later`` than ``time``."""
-    return (int((_local(rules, time) - _SUNDAY).total_seconds()) * 1000 + later) // length
+    return (int((_local(rules, time) - _SUNDAY).total_seconds()) * SECOND + later) // length
 
 
 def _local(rules: Policy, time: float) -> datetime:

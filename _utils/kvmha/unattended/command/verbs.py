@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from kvmha import __version__
 from kvmha.core.immutable import immutable
-from kvmha.core.values import milliseconds
+from kvmha.core.values import SECOND, parse_duration
 from kvmha.unattended.command.timetable import LONGEST, SHORTEST
 
 
@@ -21,8 +21,8 @@ class HostVerb:
 
 
 def _seconds(text: str) -> int:
-    with suppress(ValueError, OverflowError):
-        if SHORTEST <= (seconds := milliseconds(text) // 1000) <= LONGEST:
+    with suppress(ValueError):
+        if SHORTEST <= (seconds := parse_duration(text) // SECOND) <= LONGEST:
             return seconds
     raise argparse.ArgumentTypeError(
         f"{text!r} is not a time from 1min to 24h, such as 5min or 90s"

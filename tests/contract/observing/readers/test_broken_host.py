@@ -11,6 +11,7 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import CommandFailed, TimedOut, of_system
 from kvmha.core.runner import Runner
+from kvmha.core.values import MILLISECOND
 from kvmha.observing.readers import host as readers_host
 from kvmha.stack.host import host, packages
 from kvmha.stack.pillar import load
@@ -79,7 +80,7 @@ def test_a_late_package_manager_is_reported_and_finishes_its_work(tmp_path):
 
     def job():
         try:
-            packages.in_time(100, lambda: Runner().run(["sh", "-c", script]))
+            packages.in_time(100 * MILLISECOND, lambda: Runner().run(["sh", "-c", script]))
         except TimedOut:
             (tmp_path / "late").touch()
 

@@ -9,6 +9,7 @@ import signal
 import threading
 import time
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -87,7 +88,7 @@ def test_a_node_that_somebody_says_is_off_proves_nothing(node, spec):
 def test_a_frozen_pacemaker_is_told_in_time(node, spec):
     frozen = _processes_of(node, "pacemaker-based", "pacemakerd", "pacemaker-fence")
     assert frozen
-    impatient = replace(spec, deadlines=replace(spec.deadlines, check=2000))
+    impatient = replace(spec, deadlines=replace(spec.deadlines, check=timedelta(seconds=2)))
     for pid in frozen:
         os.kill(pid, signal.SIGSTOP)
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import replace
+from datetime import timedelta
 
 import pytest
 import yaml
@@ -59,7 +60,8 @@ def test_pacemaker_and_sbd_forget_it_while_they_run(node, example, tmp_path):
             node.run(["sbd", "-d", device, "allocate", name])
         with pytest.raises(Refused, match="ha-host4 is not known to be down"):
             former_nodes.forget(
-                node, replace(spec, deadlines=replace(spec.deadlines, membership=1000))
+                node,
+                replace(spec, deadlines=replace(spec.deadlines, membership=timedelta(seconds=1))),
             )
         node.run(["tee", "/etc/corosync/corosync.conf"], stdin=cluster_of_one.CONF)
         node.run(corosync.RELOAD)

@@ -9,6 +9,7 @@ import shutil
 import stat
 import time
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 from unittest.mock import patch
 
@@ -197,7 +198,7 @@ def test_a_cancelled_backup_is_no_failure(vm, monkeypatch):
 def test_the_timer_takes_one_backup_in_a_process_of_its_own(vm, monkeypatch, tmp_path):
     monkeypatch.setattr(backups_due, "_own_vms", lambda _: [vm.vm])  # a stand-in for Pacemaker
     monkeypatch.setattr(backup_schedule, "POLL_SECONDS", 0.05)
-    vm.set(every=365 * 86_400_000)
+    vm.set(every=timedelta(days=365))
     for _ in range(2):
         backup_schedule.Dispatcher(lambda: vm.here, tmp_path).run()
     assert (vm.verify(), vm.leftovers()) == ([vm.history().backups.good.backup], [])

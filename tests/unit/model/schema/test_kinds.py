@@ -8,6 +8,7 @@ import math
 import pytest
 
 from kvmha.core.errors import InvalidInput
+from kvmha.core.values import MILLISECOND, SECOND, ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema.fields import classes_of, fields_of
 from kvmha.model.schema.kinds import UNQUOTED, Unreadable, read, usual_time
@@ -75,8 +76,8 @@ def test_a_time_without_unit_is_offered_with_the_one_that_was_meant():
     wrong = []
     for cls in classes_of(ClusterSpec):
         for name, meta in fields_of(cls):
-            usual = usual_time(meta) if meta.kind == "duration" else 0
-            for number, unit in ((usual, "ms"), (usual // 1000, "s")):
+            usual = usual_time(meta) if meta.kind == "duration" else ZERO
+            for number, unit in ((usual // MILLISECOND, "ms"), (usual // SECOND, "s")):
                 if number:
                     with pytest.raises(Unreadable) as caught:
                         read(number, meta)

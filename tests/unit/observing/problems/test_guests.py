@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 
 from kvmha.core.runner import Runner
+from kvmha.core.values import MINUTE
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates, guests, sickness
 from kvmha.observing.problems.checks import status
@@ -81,7 +84,7 @@ def test_a_suspended_monitor_does_not_count(example, changed, monkeypatch, end, 
 def test_the_gate_allows_for_guests_that_use_all_their_time(example, changed):
     spec = load(changed(example("ap_db"), {"vms[0].stop_timeout": "1h"}))
     (other,) = {vm.stop_timeout for vm in spec.vms if vm.tier != spec.vms[0].tier}
-    stops = (3_600_000 + 60_000) + (other + 60_000)
+    stops = (timedelta(hours=1) + MINUTE) + (other + MINUTE)
     assert gates.gate("vms").deadline(spec) >= stops + spec.deadlines.resources
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import timedelta
 
 import pytest
 
@@ -177,7 +178,7 @@ def test_plans_name_the_deadline_and_the_stall(example):
         return preflight.text(Setting.from_drill(spec, drill), snapshot)
 
     assert "   required: the affected VMs run elsewhere within 120 s" in plan("hang_san")
-    own = DrillStep(name="x", fault="san_hang", node="1", wait=300_000)
+    own = DrillStep(name="x", fault="san_hang", node="1", wait=timedelta(minutes=5))
     assert "   required: the affected VMs run elsewhere within 300 s" in plan("hang_san", own)
     assert "interrupts: all guests wait for their disks for at least 120 s" in plan("lose_array")
     assert "2. let the array hang: array_hang on all nodes" in plan("lose_array")

@@ -9,6 +9,7 @@ import yaml
 
 from kvmha.core.allowance import Allowance
 from kvmha.core.plan import Change, Plan
+from kvmha.core.values import SECOND
 from kvmha.operations.plans import cluster_plan, failover_time, preview
 from kvmha.operations.plans.cluster_plan import CLUSTER, Part
 from kvmha.stack.pillar import load
@@ -24,7 +25,7 @@ def test_the_lab_is_expected_to_take_what_the_benchmark_measures(example):
 
 def test_without_disks_the_watchdog_is_waited_for(example):
     spec = load(example("diskless"))
-    assert failover_time.expected(spec).fencing * 1000 == 2 * spec.fencing.sbd.watchdog_timeout
+    assert failover_time.expected(spec).fencing * SECOND == 2 * spec.fencing.sbd.watchdog_timeout
 
 
 def test_two_nodes_wait_for_their_delays(example):

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
+from datetime import timedelta
 
 import pytest
 import yaml
 
 from kvmha.core.errors import InvalidInput
 from kvmha.core.plan import Action, Disruption
+from kvmha.core.values import ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.corosync import Corosync, CorosyncPart
 from kvmha.model.part import is_part
@@ -85,7 +87,7 @@ def cluster(example):
 
 
 def test_defaults_are_those_of_a_whole_cluster_only(cluster):
-    assert cluster().corosync.token == 5000
+    assert cluster().corosync.token == timedelta(seconds=5)
     assert load_part({"corosync": {"totem": {"hold": "1s"}}}).corosync.token is None
 
 
@@ -101,7 +103,7 @@ def test_a_bare_on_of_yaml_is_a_word(cluster):
 
 
 def test_no_time_at_all_can_be_said_where_corosync_takes_it(cluster):
-    assert cluster(totem={"token_coefficient": "0ms"}).corosync.totem.token_coefficient == 0
+    assert cluster(totem={"token_coefficient": "0ms"}).corosync.totem.token_coefficient == ZERO
     with pytest.raises(InvalidInput, match="not a positive duration"):
         cluster(token="0ms")
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 
 from kvmha.jobs.salt_adapter.master_pillar import own_pillar
@@ -29,7 +31,7 @@ def test_a_form_that_was_saved_on_the_page_of_a_host_is_told_as_such(example):
 def test_master_and_nodes_have_one_digest_of_a_form_with_yaml(example):
     pillar = {"kvmha": example("lab") | {"yaml": "corosync: {token: 12s}"}}
     masters_digest, cluster = own_pillar("master", pillar)
-    assert cluster.corosync.token == 12_000
+    assert cluster.corosync.token == timedelta(seconds=12)
     assert own_document(pillar, masters_digest)["corosync"]["token"] == "12s"
 
 

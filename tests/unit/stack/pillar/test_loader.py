@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections
 import copy
 import types
+from datetime import timedelta
 
 import pytest
 import yaml
@@ -37,8 +38,8 @@ def test_every_example_loads(name, example):
 
 def test_units_become_milliseconds_and_bytes(example):
     spec = load(example("three_node"))
-    assert spec.corosync.token == 5_000
-    assert spec.vms[0].stop_timeout == 600_000
+    assert spec.corosync.token == timedelta(seconds=5)
+    assert spec.vms[0].stop_timeout == timedelta(minutes=10)
     assert spec.vms[0].memory == 16 * 1024**3
 
 
@@ -236,7 +237,7 @@ def test_form_values_are_taken_for_what_they_mean(minimal, changed):
     spec = load(changed(minimal, {k: v for k, v in form.items() if v is not None}) | {"vms": None})
     assert [node.id for node in spec.nodes] == [1, 2]
     assert spec.nodes[0].minion_id == "ha-host1"
-    assert spec.corosync.token == 5_000
+    assert spec.corosync.token == timedelta(seconds=5)
     assert spec.validate.failover is False
     assert spec.time.servers == () and spec.vms == () and spec.consent.overwrite == ()
     assert spec.cib.property("batch-limit") == 30

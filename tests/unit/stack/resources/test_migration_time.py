@@ -9,6 +9,7 @@ import pytest
 from kvmha.core import files
 from kvmha.core.errors import InvalidInput
 from kvmha.core.typed_values import duration_of
+from kvmha.core.values import SECOND
 from kvmha.observing.problems import gates
 from kvmha.operations.drills import scenarios
 from kvmha.operations.drills.expectations import Setting
@@ -26,7 +27,7 @@ from kvmha.stack.vms.libvirt import desired_shutdown, selinux
 GFS2 = {"storage.filesystems[0].type": "gfs2"}
 LABEL = {"model": "selinux", "type": "static", "label": "system_u:system_r:svirt_t:s0:c1,c2"}
 TEN = [{"name": f"vm{number}", "memory": "8GiB"} for number in range(10)]
-ALONE = 8 * 1024 * 1000 // 100  # milliseconds for 8 GiB on 1 Gbit/s
+ALONE = 8 * 1024 * SECOND / 100  # for 8 GiB on 1 Gbit/s
 
 
 def disk(**keys):
@@ -154,9 +155,9 @@ def test_ten_vms_of_8_gib_have_time_to_leave_on_one_gigabit(spec):
     text, busy = deployed(cluster).text, 3 * ALONE
     assert value(text, "migration-limit") == "2"
     (timeout,) = set(parse(text).xpath("//op[@name='migrate_to']/@timeout"))
-    assert duration_of(timeout) - 30_000 >= 2 * busy
+    assert duration_of(timeout) - 30 * SECOND >= 2 * busy
     assert gates.gate("vms").deadline(cluster) > 10 * busy
-    assert migration_time.to_settle(cluster) * 1000 > 10 * busy
+    assert migration_time.to_settle(cluster) * SECOND > 10 * busy
     escalation = duration_of(value(text, "shutdown-escalation"))
     assert escalation > 10 * busy
     _, *limits = desired_shutdown.drop_ins(cluster, "libvirtd").values()
@@ -175,7 +176,7 @@ def test_ten_vms_of_8_gib_have_time_to_leave_on_one_gigabit(spec):
 )
 def test_the_timeout_counts_those_that_share_the_link(spec, keys, seconds):
     cluster = spec({"vms": TEN} | keys)
-    assert migration_time.to_target(cluster, cluster.vms[0]) == seconds * 1000
+    assert migration_time.to_target(cluster, cluster.vms[0]) == seconds * SECOND
 
 
 def test_a_timeout_has_one_place(spec):
@@ -223,9 +224,9 @@ def test_without_migrations_nothing_of_the_clusters_is_reported_as_foreign(spec)
 @pytest.mark.parametrize(("count", "escalation"), [(16, []), (100, ["640min"])])
 def test_many_vms_have_time_to_restart_one_by_one(spec, count, escalation):
     cluster = spec({"vms": [TEN[0] | {"name": f"vm{n}", "migrate": False} for n in range(count)]})
-    needed = (count - 16) * (180_000 + 120_000)
+    needed = (count - 16) * (180 + 120) * SECOND
     assert gates.gate("vms").deadline(cluster) > needed
-    assert migration_time.to_settle(cluster) * 1000 > needed
+    assert migration_time.to_settle(cluster) * SECOND > needed
     path = "//nvpair[@name='shutdown-escalation']/@value"
     assert parse(deployed(cluster).text).xpath(path) == escalation
     assert gates.gate("vms").interval(cluster) == (10 if escalation else 2)

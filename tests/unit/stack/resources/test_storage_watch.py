@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from lxml.builder import E
 
+from kvmha.core.values import SECOND
 from kvmha.model import timeouts
 from kvmha.stack.pacemaker.cib import document, merge, versions
 from kvmha.stack.pillar import load
@@ -85,7 +86,7 @@ def test_volumes_are_watched_through_the_disks_of_their_group(changed):
     ],
 )
 def test_the_timeout_outlasts_a_path_failover(example, changed, changes, seconds):
-    assert timeouts.derive(load(changed(example("lab"), changes))).storage_loss == seconds * 1000
+    assert timeouts.derive(load(changed(example("lab"), changes))).storage_loss == seconds * SECOND
 
 
 def test_an_override_in_cib_keeps_the_agent_and_decides_the_time_to_stop(example, changed):

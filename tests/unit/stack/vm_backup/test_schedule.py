@@ -8,7 +8,7 @@ import signal
 import stat
 import time
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -17,7 +17,7 @@ from lxml import etree
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
-from kvmha.core.values import utc
+from kvmha.core.values import ZERO, utc
 from kvmha.model.cluster import xml_path
 from kvmha.observing.facts.aspects import Crm
 from kvmha.observing.facts.snapshot import Snapshot
@@ -149,9 +149,14 @@ def test_a_vm_has_its_own_settings(document, changed):
     own = {"every": "1h", "prove": False, "rate": "1MiB", "keep_weekly": 0}
     spec = load(changed(document, {"vm_backups.keep_weekly": 4, "vms[0].backup": own}))
     common = schedule.policy(spec, "db1")
-    assert (common.keep_weekly, common.prove_every, common.rate) == (4, 7 * 86_400_000, 0)
+    assert (common.keep_weekly, common.prove_every, common.rate) == (4, timedelta(days=7), 0)
     assert schedule.policy(spec, "ap1") == replace(
-        common, every=3_600_000, full_every=3 * 86_400_000, prove_every=0, rate=2**20, keep_weekly=0
+        common,
+        every=timedelta(hours=1),
+        full_every=timedelta(days=3),
+        prove_every=ZERO,
+        rate=2**20,
+        keep_weekly=0,
     )
 
 

@@ -6,11 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from kvmha.core.values import ZERO
 from kvmha.stack.vm_backup.format_records import BACKUP, PROOF, Attempt, History, Identity, Manifest
 from kvmha.stack.vm_backup.schedule import Policy
 from kvmha.stack.vm_backup.store.shelf import Shelf, Stored
 
-RULES = Policy(0, 0, 0, 0, 0, keep=1, keep_daily=0, keep_weekly=0, keep_monthly=0)
+RULES = Policy(ZERO, ZERO, ZERO, 0, 0, keep=1, keep_daily=0, keep_weekly=0, keep_monthly=0)
 
 
 @pytest.mark.parametrize(

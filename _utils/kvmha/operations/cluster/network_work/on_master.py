@@ -8,7 +8,7 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.core.values import milliseconds
+from kvmha.core.values import MINUTE, SECOND, parse_duration
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
@@ -20,7 +20,7 @@ from kvmha.operations.cluster.network_work.on_node import CONSENSUS, LONGEST_OUT
 _DEFAULT, _MINUTE = 1800, 60
 _LIMITS = (
     f"each outage may last {LONGEST_OUTAGE // _MINUTE} minutes; a host that dies meanwhile is "
-    f"noticed only after {CONSENSUS // 1000 // _MINUTE} minutes"
+    f"noticed only after {CONSENSUS // MINUTE} minutes"
 )
 
 
@@ -37,7 +37,7 @@ def apply(
 
 def _seconds(text: str) -> int:
     try:
-        seconds = milliseconds(text) // 1000
+        seconds = parse_duration(text) // SECOND
     except ValueError:
         seconds = 0
     if not _MINUTE <= seconds <= LONGEST_WORK:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.runner import Runner
+from kvmha.core.values import MILLISECOND
 from kvmha.core.wait import eventually
 from kvmha.stack.agents.scripts import script
 from kvmha.stack.agents.state import AWAITED, RUN
@@ -15,7 +17,7 @@ from kvmha.stack.host.host import uptime
 from kvmha.stack.node_calls import NodeContext, acts, looks
 
 LONGEST_OUTAGE, LONGEST_WORK = 300, 8 * 3600  # seconds
-CONSENSUS = (LONGEST_OUTAGE + 60) * 1000  # the links need time to come up again
+CONSENSUS = timedelta(seconds=LONGEST_OUTAGE + 60)  # the links need time to come up again
 UNIT = "kvmha-network-work"
 END = Path(RUN, "network-work")  # holds an uptime
 _PROGRAM = Path(RUN, UNIT)
@@ -51,7 +53,7 @@ def begin(here: NodeContext, seconds: int) -> None:
     files.write(_PROGRAM, script(UNIT))
     files.write(END, f"{int(uptime()) + seconds}\n")
     options = ("--collect", f"--unit={UNIT}", *(f"--property={it}" for it in _PROPERTIES))
-    arguments = ("hold", str(CONSENSUS), *here.cluster.fencing.disks)
+    arguments = ("hold", str(CONSENSUS // MILLISECOND), *here.cluster.fencing.disks)
     start = ["systemd-run", *options, "/bin/bash", str(_PROGRAM), *arguments]
 
     def missing() -> str:
@@ -74,4 +76,4 @@ def end(_here: NodeContext) -> None:
 
 def _has_long_timeout(runner: Runner) -> bool:
     text = runner.run(["corosync-cmapctl", "totem.consensus"], ok=None).stdout
-    return corosync_cmap.values(text).get("totem.consensus") == str(CONSENSUS)
+    return corosync_cmap.values(text).get("totem.consensus") == str(CONSENSUS // MILLISECOND)

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from kvmha.core import printable
 from kvmha.core.immutable import immutable
 from kvmha.core.printable import counted
+from kvmha.core.values import SECOND
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST, SBD
@@ -278,10 +279,10 @@ def _paths(spec: ClusterSpec) -> _Findings:
     if names := [it.iqn for it in targets if len(it.portals) == 1 or not has_multipath]:
         yield _Finding(_SINGLE, "the path to {}: one portal, or no multipath in the pillar", names)
     elif targets:
-        seconds = timeouts.path_failover(spec) // 1000
+        seconds = timeouts.path_failover(spec) // SECOND
         yield _Finding(_SURVIVES, f"the loss of one iSCSI path: I/O waits up to {seconds} s")
     elif has_multipath:
-        seconds = timeouts.path_failover(spec) // 1000
+        seconds = timeouts.path_failover(spec) // SECOND
         text = f"the loss of one path to a disk that has several: I/O waits up to {seconds} s"
         yield _Finding(_SURVIVES, text)
 

@@ -137,7 +137,9 @@ def _fence(job: Job, absent: Collection[str]) -> JobStep:
         )
 
     def act() -> None:
-        job.master.wait(missing, timeout=job.cluster.deadlines.resources / 1000, interval=5)
+        job.master.wait(
+            missing, timeout=job.cluster.deadlines.resources.total_seconds(), interval=5
+        )
 
     names = ", ".join(absent)
     change = Change(Action.RUN, "cluster:absent", None, f"fence {names}, which is still down")

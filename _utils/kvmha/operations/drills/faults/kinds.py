@@ -12,7 +12,7 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.immutable import immutable
-from kvmha.core.values import milliseconds, nearest, size_bytes
+from kvmha.core.values import nearest, parse_duration, size_bytes
 from kvmha.model import devices
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import NEEDED
@@ -207,7 +207,7 @@ def _numbers(value: Any) -> tuple[int, ...]:
 
 
 def _seconds(value: Any) -> float:
-    seconds = milliseconds(value, unit="s") / 1000
+    seconds = parse_duration(value, unit="s").total_seconds()
     if seconds <= 0:
         raise ValueError("expected more than 0 s")
     return seconds

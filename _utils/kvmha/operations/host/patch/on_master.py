@@ -160,7 +160,7 @@ def _wait_for_replicas(job: Job, node: str) -> None:
 
     if maintenance.behind(job, node):
         job.master.progress("  waiting for DRBD to synchronize")
-        job.master.wait(missing, timeout=job.cluster.deadlines.reboot / 1000, interval=5)
+        job.master.wait(missing, timeout=job.cluster.deadlines.reboot.total_seconds(), interval=5)
 
 
 def _wait_for_boot(job: Job, node: str, before: str | None) -> None:
@@ -170,4 +170,4 @@ def _wait_for_boot(job: Job, node: str, before: str | None) -> None:
         return "" if is_back else f"{node} is not back from its reboot"
 
     job.master.progress(f"  waiting for {node} to respond")
-    job.master.wait(missing, timeout=job.cluster.deadlines.reboot / 1000, interval=5)
+    job.master.wait(missing, timeout=job.cluster.deadlines.reboot.total_seconds(), interval=5)

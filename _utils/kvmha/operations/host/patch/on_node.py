@@ -59,7 +59,7 @@ def plan_updates(here: NodeContext) -> Plan:
     """Refresh the package lists, and return the updates."""
     salt, limit = here.minion.salt, here.cluster.deadlines.packages
     if is_suse := here.minion.grains["os_family"] == "Suse":
-        zypper.refresh_for_updates(here.runner, limit / 1000)
+        zypper.refresh_for_updates(here.runner, limit.total_seconds())
     offered = packages.in_time(limit, lambda: salt["pkg.list_upgrades"](refresh=not is_suse))
     return plan(salt["pkg.list_pkgs"](), offered)
 

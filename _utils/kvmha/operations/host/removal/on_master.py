@@ -156,7 +156,7 @@ def _retire(job: Job, removal: _Removal) -> JobStep:
         return f"{names}: still a member of the cluster" if names else ""
 
     def act() -> None:
-        job.master.wait(still_there, timeout=job.cluster.deadlines.membership / 1000)
+        job.master.wait(still_there, timeout=job.cluster.deadlines.membership.total_seconds())
         ids = {number: name for name, number in removal.ids.items()}
         job.master.keep(job.cluster, _RETIRED, retired | ids)
 

@@ -106,7 +106,7 @@ def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
 
 def _restart(job: Job, nodes: dict[str, Plan]) -> None:
     master, cluster = job.master, job.cluster
-    limit = gates.gate("vms").deadline(cluster) / 1000
+    limit = gates.gate("vms").deadline(cluster).total_seconds()
     interval = gates.gate("vms").interval(cluster)
     reasons, known = _check_gates(job)
     if reasons:

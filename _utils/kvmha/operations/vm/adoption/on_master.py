@@ -126,4 +126,4 @@ def _until_it_runs(job: Job, case: desired.Case) -> None:
             return ""
         return f"{case.vm.resource} is not reported as running (hint: see crm_mon -1r)"
 
-    job.master.wait(missing, timeout=job.cluster.deadlines.resources / 1000, interval=3)
+    job.master.wait(missing, timeout=job.cluster.deadlines.resources.total_seconds(), interval=3)

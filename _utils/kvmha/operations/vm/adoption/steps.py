@@ -52,7 +52,11 @@ def take(
     if not host.type_at(mount := folder.rpartition("/")[0]):
         raise KvmhaError(f"{mount} is not mounted", hint="salt-run kvmha.status")
     shut_down = partial(
-        local_domain.shut_down, runner, vm, timeout=entry.stop_timeout / 1000, on_progress=here.tell
+        local_domain.shut_down,
+        runner,
+        vm,
+        timeout=entry.stop_timeout.total_seconds(),
+        on_progress=here.tell,
     )
     actions: dict[str, tuple[str, Callable[[], object]]] = {
         "shutdown": ("shutting down", shut_down),
@@ -125,7 +129,7 @@ def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
         root = domain.parse(files.read(f"{folder}/{vm}.xml") or "")
         mark = marker(owned(root), asked_memory(root), ())  # so that the pillar can unplug devices
         Libvirt(here.runner).change(vm, "metadata", xml=mark)
-        eventually(unseen, timeout=here.cluster.deadlines.resources / 1000, interval=1)
+        eventually(unseen, timeout=here.cluster.deadlines.resources.total_seconds(), interval=1)
     allow = Disruption.RELOAD if live else Disruption.RESOURCE_RESTART
     local_domain.manage(here.runner, vm_resource(vm), allow)
 

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
-from kvmha.core.values import milliseconds, whole_seconds
+from kvmha.core.values import parse_duration, whole_seconds
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, run
@@ -28,7 +28,7 @@ def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) ->
 
 def _seconds(duration: str) -> int:
     try:
-        seconds = whole_seconds(milliseconds(duration))
+        seconds = whole_seconds(parse_duration(duration))
     except ValueError:
         text = f"duration: {duration!r} is not a number with a unit"
         raise KvmhaError(text, hint="for example duration=30min or duration=2h") from None

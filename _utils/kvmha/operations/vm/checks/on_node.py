@@ -7,7 +7,7 @@ from typing import Any
 
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.core.values import duration, utc
+from kvmha.core.values import utc
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document, history
@@ -22,7 +22,7 @@ def plan(here: NodeContext, vms: tuple[str, ...], seconds: int) -> Plan:
     """Return the suspension of the checks of ``vms`` for ``seconds``, or its end if that is 0."""
     root, changes, notes = _cib(here), [], []
     suspended = history.suspended_checks(root, time.time())
-    length = duration(seconds * 1000) if seconds % 60 else f"{seconds // 60}min"
+    length = f"{seconds}s" if seconds % 60 else f"{seconds // 60}min"
     for vm in vms:
         if not seconds and vm_resource(vm) not in suspended:
             notes.append(f"the checks of {vm} are not suspended")

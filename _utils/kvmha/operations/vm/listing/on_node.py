@@ -75,7 +75,7 @@ def _details(here: NodeContext, vms: Sequence[Vm], running: Sequence[str]) -> di
     results, errors = at_once(
         {"": lambda: {vm.name: _used(here, vm) for vm in vms}}
         | {batch[0]: partial(_addresses, here, batch) for batch in batches},
-        here.cluster.deadlines.check / 1000,
+        here.cluster.deadlines.check.total_seconds(),
     )
     used = results.pop("", {})
     addresses = {vm: found for batch in results.values() for vm, found in batch.items()}

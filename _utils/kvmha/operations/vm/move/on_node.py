@@ -126,7 +126,7 @@ def cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
             transition_migrations.cancel(here.runner, migration)
         return "; ".join(migration.text() for migration in migrations)
 
-    eventually(going_on, timeout=here.cluster.deadlines.resources / 1000)
+    eventually(going_on, timeout=here.cluster.deadlines.resources.total_seconds())
     status = pacemaker.status(here.runner)
     late = [
         vm for vm, item in first.items() if retries.hosts(status, item.resource) == [item.target]

@@ -18,6 +18,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan, restart_command
 from kvmha.core.runner import Runner
+from kvmha.core.values import ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
@@ -53,7 +54,7 @@ def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str | None
     todo = plan_restart(here, vm, to, force)
     todo.refuse_stale(expect)
     usual = migration_time.to_empty(here.cluster) + here.cluster.deadlines.resources
-    seconds = longest(here.cluster, todo) or usual / 1000
+    seconds = longest(here.cluster, todo) or usual.total_seconds()
     lock.make_way(here.cluster.folder_of(here.vm(vm)), "a restart")
     return apply(here.runner, vm, todo, seconds, force=force, tell=here.tell)
 
@@ -136,7 +137,7 @@ def longest(spec: ClusterSpec, todo: Plan) -> float:
     """Return the seconds that ``todo`` may take by the timeouts of its VMs, one after the other."""
     names = {name for change in todo.changes for name in change.hits}
     vms = [vm for vm in spec.vms if vm.name in names]
-    return sum(migration_time.to_stop(vm) + vm.start_timeout for vm in vms) / 1000
+    return sum((migration_time.to_stop(vm) + vm.start_timeout for vm in vms), ZERO).total_seconds()
 
 
 def apply(

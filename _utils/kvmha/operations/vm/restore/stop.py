@@ -64,7 +64,7 @@ def stopped(here: NodeContext, task: Task, work: Restore) -> Iterator[None]:
         here.tell(f"stopping {name}")
         task.report(f"stopping {name}")
         vm_power.stop(here, (name,))
-        eventually(doubt, timeout=here.cluster.deadlines.resources / 1000)
+        eventually(doubt, timeout=here.cluster.deadlines.resources.total_seconds())
         if work.late_disks:  # a guest may take minutes to shut down
             _refuse_gone(here, work, pacemaker.status(here.runner))
         with task.guarded(partial(volumes.refuse_deactivation, here, work)):

@@ -7,7 +7,13 @@ from typing import Any
 
 from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
-from kvmha.core.values import boolean, milliseconds, whole_seconds
+from kvmha.core.values import (
+    MILLISECOND,
+    boolean,
+    parse_duration,
+    span,
+    whole_seconds,
+)
 from kvmha.stack.pacemaker.cib.read import amount
 
 _MACHINE, _ADDRESSES = "VirtualDomain", ("IPaddr", "IPaddr2", "IPv6addr")
@@ -56,7 +62,9 @@ def of_cib(root: Any) -> dict[str, Service]:
     """Return the services of a CIB with its status, by the ids of their resources."""
     templates = {item.get("id"): item.get("type") for item in root.iter("template")}
     starts = {
-        operation.getparent().get("id"): whole_seconds(amount(operation.get("exec-time")))
+        operation.getparent().get("id"): whole_seconds(
+            span(amount(operation.get("exec-time")), MILLISECOND)
+        )
         for operation in root.iterfind("status//lrm_rsc_op[@operation='start'][@rc-code='0']")
     }
     services = {}
@@ -75,7 +83,7 @@ def _stop_timeout(primitive: Any) -> int:
     operation = primitive.xpath("operations/op[@name='stop']/@timeout")
     for timeout in (*_parameter(primitive, "shutdown_timeout"), *operation):
         with suppress(ValueError):
-            return whole_seconds(milliseconds(timeout, unit="s"))
+            return whole_seconds(parse_duration(timeout, unit="s"))
     return 0
 
 

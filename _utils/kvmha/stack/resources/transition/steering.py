@@ -12,7 +12,7 @@ from typing import Any
 from lxml.builder import E
 
 from kvmha.core.typed_values import duration_of
-from kvmha.core.values import utc
+from kvmha.core.values import MINUTE, ZERO, utc
 from kvmha.stack.pacemaker.cib import history
 from kvmha.stack.pacemaker.cib.marks import TARGETS
 
@@ -104,7 +104,8 @@ def seconds(root: Any, resources: Collection[str]) -> float:
     primitives = root.iterfind("configuration/resources//primitive")
     chosen = (item for item in primitives if item.get("id") in resources)
     timeouts = (text for item in chosen for text in item.xpath("operations/op/@timeout"))
-    return max(60.0, sum(duration_of(str(text)) or 0 for text in timeouts) / 1000)
+    total = sum((duration_of(str(text)) or ZERO for text in timeouts), ZERO)
+    return max(total, MINUTE).total_seconds()
 
 
 def _put(root: Any, prefix: str, resource: str, score: str, until: float, **node: str) -> None:

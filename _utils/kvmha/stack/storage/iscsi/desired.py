@@ -10,6 +10,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import HIDDEN, fingerprint
+from kvmha.core.values import SECOND
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage.iscsi import IscsiTarget, portal
 from kvmha.stack.storage.iscsi import format as iscsi_format
@@ -105,7 +106,7 @@ def replacement(target: IscsiTarget, session: Session | None) -> str:
     without a limit (open-iscsi's README, 8.1 and 8.2), also beside an SBD disk.
     """
     if target.replacement_timeout is not None:
-        return str(target.replacement_timeout // 1000)
+        return str(target.replacement_timeout // SECOND)
     if len(target.portals) > 1:
         return _SOON
     if session and session.has_maps:
@@ -153,8 +154,8 @@ def record(
         "node.startup": target.startup,
         "node.conn[0].startup": target.startup,
         **({_REPLACEMENT: seconds} if seconds else {}),
-        "node.conn[0].timeo.noop_out_interval": str(target.noop_interval // 1000),
-        "node.conn[0].timeo.noop_out_timeout": str(target.noop_timeout // 1000),
+        "node.conn[0].timeo.noop_out_interval": str(target.noop_interval // SECOND),
+        "node.conn[0].timeo.noop_out_timeout": str(target.noop_timeout // SECOND),
         f"{_AUTH}.authmethod": "CHAP" if target.user else "None",
         f"{_AUTH}.username": target.user or None,
         f"{_AUTH}.password": secrets[target.secret] if target.user else None,

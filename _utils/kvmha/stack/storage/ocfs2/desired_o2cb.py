@@ -9,6 +9,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.secrets import fingerprint
+from kvmha.core.values import MILLISECOND
 from kvmha.model.storage_part import HasStorage, StoragePart
 from kvmha.stack.host import format_sysconfig as sysconfig
 from kvmha.stack.storage.ocfs2 import format_o2cb
@@ -69,8 +70,9 @@ def cluster(spec: HasStorage) -> format_o2cb.DesiredCluster:
 def timeouts(spec: HasStorage) -> dict[str, str]:
     """Return the settings that must be the same on all nodes (o2cb.sysconfig(5))."""
     ocfs2 = spec.storage.ocfs2
-    values = (ocfs2.heartbeat_threshold, ocfs2.idle_timeout, ocfs2.keepalive_delay)
-    return dict(zip(SETTINGS, map(str, (*values, ocfs2.reconnect_delay)), strict=True))
+    times = (ocfs2.idle_timeout, ocfs2.keepalive_delay, ocfs2.reconnect_delay)
+    values = (ocfs2.heartbeat_threshold, *(time // MILLISECOND for time in times))
+    return dict(zip(SETTINGS, map(str, values), strict=True))
 
 
 def settings(spec: HasStorage) -> dict[str, str]:

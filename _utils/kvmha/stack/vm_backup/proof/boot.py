@@ -99,7 +99,7 @@ class Boot:
             files.write(path, data, mode=0o600)
 
     def _boot(self, advance: Advance) -> None:
-        seconds = (self._vm.start_timeout + self._here.cluster.deadlines.heartbeat) / 1000
+        seconds = (self._vm.start_timeout + self._here.cluster.deadlines.heartbeat).total_seconds()
         guest = _Guest(self._libvirt, self._vm, self.name, self._log, self.backup.folder)
 
         def watch() -> None:

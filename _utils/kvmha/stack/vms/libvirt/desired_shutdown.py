@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from kvmha.core.typed_values import duration_of
+from kvmha.core.values import MINUTE, ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.resources import migration_time
 
@@ -41,8 +42,8 @@ def order(service: str) -> dict[str, str]:
 def drop_ins(spec: ClusterSpec, service: str) -> dict[str, str]:
     """Return all texts by their paths: the order, and longer time limits if they are needed."""
     texts = order(service)
-    own = duration_of(str(spec.cib.property("shutdown-escalation") or 0)) or 0
-    minutes = max(migration_time.shutdown_minutes(spec), own // 60_000)
+    own = duration_of(str(spec.cib.property("shutdown-escalation") or 0)) or ZERO
+    minutes = max(migration_time.shutdown_minutes(spec), own // MINUTE)
     if minutes > migration_time.SHUTDOWN_STEPS[0]:
         texts |= {path: f"{key}={minutes + _REST_MINUTES}min\n" for path, key in _LIMITS.items()}
     return texts

@@ -71,7 +71,9 @@ def _check_peer(runner: Runner, spec: ClusterSpec, node: Node) -> str:
     uri = remote_uri(spec, node.name)
     batch = "?no_tty=1" if spec.libvirt.migration.transport == "ssh" else ""
     try:
-        Libvirt(runner, f"{uri}{batch}").run("hostname", timeout=spec.deadlines.answer / 1000)
+        Libvirt(runner, f"{uri}{batch}").run(
+            "hostname", timeout=spec.deadlines.answer.total_seconds()
+        )
     except CommandFailed as error:
         why = error.output.splitlines()[-1] if error.output else error.message
         why = why.removeprefix("error: ").strip()

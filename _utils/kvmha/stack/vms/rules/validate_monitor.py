@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
-from kvmha.core.values import duration
+from kvmha.core.values import MILLISECOND, duration, rounded_down
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rules import rule
 from kvmha.model.vms.monitor import Monitor, place_of
@@ -40,7 +40,8 @@ def monitors_end_in_time(spec: ClusterSpec) -> Iterator[Problem]:
                 f"{duration(monitor.timeout)} is more than half of monitor_timeout "
                 f"({duration(limit)})"
             )
-            hint = f"set at most {duration(limit // 2)}, or increase vms[{index}].monitor_timeout"
+            most = duration(rounded_down(limit // 2, MILLISECOND))
+            hint = f"set at most {most}, or increase vms[{index}].monitor_timeout"
             yield Problem(f"{place}.timeout", message, hint, "MONITOR_TOO_LONG")
 
 

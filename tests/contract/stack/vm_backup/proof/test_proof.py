@@ -8,6 +8,7 @@ import shutil
 import signal
 import time
 from dataclasses import replace
+from datetime import timedelta
 from fnmatch import fnmatch
 from pathlib import Path
 from unittest.mock import Mock
@@ -15,7 +16,7 @@ from unittest.mock import Mock
 import pytest
 
 from kvmha.core.errors import Refused
-from kvmha.core.values import MIB
+from kvmha.core.values import MIB, MILLISECOND
 from kvmha.stack.host import host
 from kvmha.stack.vm_backup import schedule
 from kvmha.stack.vm_backup.proof import boot, proof
@@ -83,7 +84,7 @@ def test_a_backup_that_boots_but_is_damaged_fails(site):
 def test_the_backup_of_a_mute_guest_is_verified_once_in_each_interval(site, monkeypatch):
     """The boot is a stand-in."""
     monkeypatch.setattr(boot.Boot, "run", Mock(side_effect=boot.Silent("no answer")))
-    settings = replace(site.here.cluster.vm_backups, prove_every=365 * 86_400_000)
+    settings = replace(site.here.cluster.vm_backups, prove_every=timedelta(days=365))
     spec = replace(site.here.cluster, vms=(replace(site.vm, heartbeat=""),), vm_backups=settings)
     here = replace(site.here, cluster=spec)
     disks.write(str(next(site.backups.glob("2*/*.qcow2"))), 60_000, b"x")
@@ -136,8 +137,8 @@ def test_silence_fails_only_a_guest_that_can_answer(site, monkeypatch):
     def impatient(**keys):
         cluster = site.here.cluster
         vms, deadlines = (
-            (replace(site.vm, start_timeout=1, **keys),),
-            replace(cluster.deadlines, heartbeat=1),
+            (replace(site.vm, start_timeout=MILLISECOND, **keys),),
+            replace(cluster.deadlines, heartbeat=MILLISECOND),
         )
         return replace(site.here, cluster=replace(cluster, vms=vms, deadlines=deadlines))
 

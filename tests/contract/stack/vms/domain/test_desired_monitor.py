@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import subprocess
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -62,7 +63,9 @@ def test_guest_is_up_while_its_agent_answers_and_not_after_a_panic(spec, libvirt
     eventually(
         lambda: "" if "Kernel panic" in log.read_text() else "it lives", timeout=120, interval=0.1
     )
-    impatient = replace(spec.vms[0], monitor=replace(spec.vms[0].monitor, timeout=3000))
+    impatient = replace(
+        spec.vms[0], monitor=replace(spec.vms[0].monitor, timeout=timedelta(seconds=3))
+    )
     Path(monitor_path(spec, impatient)).write_text(desired_monitor.script(spec, impatient))
     assert ask() == (1, "the guest agent does not answer")
     code, output = agent("monitor")

@@ -11,6 +11,7 @@ import io
 import json
 import re
 import subprocess
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -208,7 +209,7 @@ def test_paths_are_joined_and_existing_multipath_maps_are_used(init, reports):
     spec = spec_of(init(sbd="/dev/disk/by-id/dm-uuid-mpath-31"))
     assert [alias.wwid for alias in spec.storage.multipath.aliases] == [WWID]
     assert spec.storage.filesystems[0].device == "/dev/mapper/vmstore"
-    assert spec.fencing.sbd.watchdog_timeout == 15_000
+    assert spec.fencing.sbd.watchdog_timeout == timedelta(seconds=15)
 
 
 def test_an_existing_map_needs_no_entry(init, reports):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 from lxml import etree
 
@@ -42,7 +44,7 @@ def test_the_identity_is_new_and_the_user_hears_what_is_not(example):
     assert "web1" not in domain.render(new.root)
     assert domain.render(complete(new.cluster, new.vm, new.root, {})) == domain.render(new.root)
     assert new.entry["monitor"] == {"guest_agent": True}
-    assert (new.vm.stopped, new.vm.stop_timeout) == (False, 540_000)
+    assert (new.vm.stopped, new.vm.stop_timeout) == (False, timedelta(minutes=9))
     assert new.notes[0] == "not taken from web1: hostdev, monitor.tcp"
     assert "host name, SSH host keys, TPM keys" in new.notes[-1]
 

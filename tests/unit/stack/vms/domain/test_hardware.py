@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 import pytest
 import yaml
 
@@ -164,7 +166,10 @@ def test_vms_inherit_defaults_that_they_do_not_set(changed):
     other = {"name": "db2", "memory": "1GiB", "migrate": False}
     defaults = {"migrate": True, "stop_timeout": "10min"}
     spec = load(changed(PILLAR, {"vm_defaults": defaults, "vms[1]": other}))
-    assert [(vm.migrate, vm.stop_timeout) for vm in spec.vms] == [(True, 600_000), (False, 600_000)]
+    assert [(vm.migrate, vm.stop_timeout) for vm in spec.vms] == [
+        (True, timedelta(minutes=10)),
+        (False, timedelta(minutes=10)),
+    ]
     with pytest.raises(InvalidInput) as error:
         load(changed(PILLAR, {"vm_defaults": {"type": "xen"}, "vms[1]": other}))
     assert [problem.place for problem in error.value.problems] == ["vm_defaults.type"]

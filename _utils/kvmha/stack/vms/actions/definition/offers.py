@@ -59,7 +59,7 @@ def record(runner: Runner, spec: ClusterSpec, node: str) -> None:
         return
     text = records.text_of(ask(runner, spec), sort_keys=True)
     for filesystem in homes:
-        answers.require(filesystem, spec.deadlines.answer / 1000)
+        answers.require(filesystem, spec.deadlines.answer.total_seconds())
         if files.read(_path(filesystem, node)) != text:
             files.write(_path(filesystem, node), text, mode=0o644)
 

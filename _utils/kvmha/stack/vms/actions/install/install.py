@@ -105,7 +105,7 @@ def _wait(libvirt: Libvirt, vm: Vm, log: Path, task: Task) -> float:
         return "the installer is running"
 
     try:
-        return eventually(running, timeout=vm.install.timeout / 1000, interval=2)
+        return eventually(running, timeout=vm.install.timeout.total_seconds(), interval=2)
     except Cancelled:
         libvirt.destroy(vm.name)
         raise

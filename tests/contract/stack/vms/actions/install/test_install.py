@@ -14,6 +14,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError, TimedOut
 from kvmha.core.runner import Runner
+from kvmha.core.values import MINUTE, SECOND
 from kvmha.core.wait import eventually
 from kvmha.model.vms.disks import Disk, Install
 from kvmha.stack.vms.actions.install import install
@@ -78,7 +79,7 @@ class Installation:
         Runner().run(["qemu-img", "create", "-f", "qcow2", str(self.folder / disk.file), "8M"])
         vm_disks.note_install(spec, self.vm, domain_disks.STARTED)
 
-    def run(self, cmdline, timeout=120_000, on_progress=print):
+    def run(self, cmdline, timeout=2 * MINUTE, on_progress=print):
         vm = replace(self.vm, install=Install(iso=str(self.iso), cmdline=cmdline, timeout=timeout))
         root = build(self.spec, vm)
         with tasks.running(str(self.folder), INSTALLATION, "ha-host1", on_progress) as task:
@@ -129,7 +130,7 @@ def test_an_installer_that_fails_shows_its_console_and_the_next_run_installs(ins
 @pytest.mark.slow
 def test_the_next_run_waits_for_an_installer_and_notices_that_it_was_destroyed(installer, libvirt):
     with pytest.raises(TimedOut, match="the installer of web1 was powered off after 1s"):
-        installer.run("write=half ask=1", timeout=1000)
+        installer.run("write=half ask=1", timeout=SECOND)
     assert "web1" not in libvirt.domains()
     with pytest.raises(SystemExit):
         installer.run("write=half ask=1", on_progress=sys.exit)
