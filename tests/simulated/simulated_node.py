@@ -175,7 +175,7 @@ class Node:
             )
         return seen
 
-    def deployment__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
+    def steps__survey(self, only: list[str] | None = None, **_: Any) -> survey.Answer:
         answer = survey.answer_of(steps(self.spec), self.kvmha_observe__plan())
         plans = {step: it for step, it in answer.plans.items() if only is None or step in only}
         return replace(answer, plans=plans, is_recorded=self.has_storage)
@@ -195,7 +195,7 @@ class Node:
             "node": self.kvmha_observe__node()
             | {"not_asked": [it.value for it in Aspect if it not in USUAL]},
             "is_able": is_able,
-            "cluster_wide": self.cluster_wide__plan_changes().to_dict(),
+            "cluster_wide": self.steps__plan_changes().to_dict(),
             "plans": [
                 {} if step.is_partial or (step.is_once and not is_able) else self._plan(step)
                 for step in steps(self.spec)
@@ -329,7 +329,7 @@ class Node:
     def key__prove_key(self, challenge: str) -> str:
         return hmac.new(self._written.key, challenge.encode(), "sha256").hexdigest()
 
-    def cluster_wide__plan_changes(self) -> Plan:
+    def steps__plan_changes(self) -> Plan:
         if not self.host.running:
             return Plan()
         changes = list(awaiting_stop(self._written, self.host.running, self.wanted))
@@ -363,11 +363,11 @@ class Node:
         if is_new and self.host.running:
             self._reload()
 
-    def cluster_wide__write_storage(self, **_: Any) -> None:
+    def steps__write_storage(self, **_: Any) -> None:
         if any(map(self.cluster.active_on, self.cluster.hosts)):
             raise Refused("resources did not stop")
 
-    def cluster_wide__write_disks(self, **_: Any) -> None:
+    def steps__write_disks(self, **_: Any) -> None:
         if self.host.running or not self.host.held:
             raise Refused("the cluster services of this node are not stopped and masked")
 
@@ -394,7 +394,7 @@ class Node:
 
     # Nodes that leave
 
-    def removal__plan_departure(self, **_: Any) -> Departure:
+    def steps__plan_departure(self, **_: Any) -> Departure:
         name = self.host.name
         change = Change(Action.RUN, f"cluster:{name}.leave", None, "leave", _STOP, (name,))
         todo = Plan((change,) if self.host.written else (), name)
@@ -402,8 +402,8 @@ class Node:
         paused = sorted(self.host.paused & self.host.domains)
         return Departure(todo, nowayout, tuple(paused), {})
 
-    def removal__depart(self, expect: str, **_: Any) -> Plan:
-        done = self.removal__plan_departure().plan
+    def steps__depart(self, expect: str, **_: Any) -> Plan:
+        done = self.steps__plan_departure().plan
         done.refuse_stale(expect)
         self.maintenance__hold()
         self.host.held, self.host.written = False, None

@@ -35,6 +35,6 @@ def test_a_filesystem_that_gets_a_new_cluster_name_needs_no_sbd_slots(site_with,
     address = "gfs2:/dev/disk/by-id/scsi-lab-gfs:cluster"
     change = Change(Action.UPDATE, address, "old", "alpha", Disruption.CLUSTER_STOP)
     site = site_with()
-    monkeypatch.setattr(Node, "cluster_wide__plan_changes", lambda _: Plan((change,)))
+    monkeypatch.setattr(Node, "steps__plan_changes", lambda _: Plan((change,)))
     outcome = site.type("deploy allow=cluster_stop test=True")
     assert not outcome.problems and address in str(outcome.answer)
