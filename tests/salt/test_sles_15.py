@@ -9,6 +9,7 @@ from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.operations.steps import node_plan
 from kvmha.stack.corosync import corosync
+from kvmha.stack.host import kernel
 from kvmha.stack.pillar import load
 from tests.salt.conftest import GRAINS, ROOT
 
@@ -28,6 +29,7 @@ def host(tmp_path, monkeypatch, modules, example, changed):
         (tmp_path / name).symlink_to(ROOT / "tests" / "support" / "standin_corosync_2.sh")
     monkeypatch.setattr(runner, "_SBIN", f"{tmp_path}:{runner._SBIN}")
     monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
+    monkeypatch.setattr(kernel, "speaks_sctp", lambda: True)
 
     def node(changes):
         pillar = {"kvmha": changed(example("three_node"), changes)}

@@ -17,6 +17,7 @@ from kvmha.observing.problems.grouping import grouped
 from kvmha.stack.corosync import validate_version as corosync_version
 from kvmha.stack.pillar.warnings import warnings
 from kvmha.stack.resources.desired import initial
+from kvmha.stack.storage import dlm_links
 
 Hosts = Mapping[str, HostFacts]
 
@@ -146,21 +147,13 @@ def _dlm(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
     if protocol == "auto" and not initial(spec):  # the pillar has its own arguments for DLM
         protocol = min(running, default="")
     if protocol == "auto" and "tcp" in running:
-        text = "DLM uses TCP, so with several links the shared storage hangs if link 0 fails"
-        hint = (
-            "set it to sctp, and deploy with allow=cluster_stop, which restarts all VMs; or keep "
-            "one link; or set it to tcp to accept the risk"
-        )
-        return [Problem("storage.dlm_protocol", text, hint, "LOCKS_ON_ONE_LINK")]
+        return [Problem("storage.dlm_protocol", *dlm_links.USES_TCP, "LOCKS_ON_ONE_LINK")]
     if protocol == "tcp":
         text = "DLM over TCP with several links needs Linux 6.15 or a backport, which was not found"
         hint = "set storage.dlm_protocol: sctp, or update the kernel and its DLM module"
         lacking = [node for node, host in hosts.items() if not host.tcp_over_links]
     else:
-        text = "the kernel has no SCTP, which DLM needs to use several links"
-        hint = (
-            "run `modprobe sctp` there: the module is not installed, or /etc/modprobe.d blocks it"
-        )
+        text, hint = dlm_links.NO_SCTP
         lacking = [node for node, host in hosts.items() if protocol and host.sctp is False]
     return [Problem(node, text, hint, "DLM_PROTOCOL_MISSING") for node in lacking]
 

@@ -12,6 +12,7 @@ from kvmha.model.part import ClusterPart, is_part
 from kvmha.stack.corosync import corosync, node_key, running
 from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.pillar import load_part
+from kvmha.stack.storage import dlm_links
 
 
 @immutable
@@ -21,8 +22,12 @@ class Conf(Handler):
     path: Path | None = None
 
     def plan(self) -> Plan:
-        path = self.path or corosync.CONF
-        return corosync.plan_conf(self.here.runner, self._spec(), path, live=path == corosync.CONF)
+        path, spec = self.path or corosync.CONF, self._spec()
+        todo = corosync.plan_conf(self.here.runner, spec, path, live=path == corosync.CONF)
+        adds_link = not path.exists() or any(".ring1_addr" in it.address for it in todo.changes)
+        if adds_link and path == corosync.CONF and isinstance(spec, ClusterSpec):
+            dlm_links.refuse_tcp(spec)  # a highstate has no preflight
+        return todo
 
     def apply(self, expect: str | None) -> Plan:
         runner, path = self.here.runner, self.path or corosync.CONF

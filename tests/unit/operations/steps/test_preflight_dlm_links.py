@@ -2,11 +2,21 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+
 import pytest
 
+from kvmha.core.errors import Refused
+from kvmha.core.plan import Change, Plan
 from kvmha.observing.readers.host import facts as host_facts
 from kvmha.operations.steps import preflight
+from kvmha.stack.corosync import corosync
+from kvmha.stack.handlers import StepContext
+from kvmha.stack.handlers.corosync import Conf
+from kvmha.stack.host import kernel
+from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar import load
+from kvmha.stack.storage import lockspaces
 from tests.support.seen import hosts
 
 ONE_LINK = "storage.dlm_protocol: DLM uses TCP"
@@ -39,3 +49,27 @@ def test_several_links_need_sctp_or_a_choice(protocol, running, lacks, refusal, 
     lines = [str(problem) for problem in preflight.check(spec, hosts(facts), window=0)]
     found = [line[: len(refusal) or None] for line in lines if "DLM" in line]
     assert found == ([refusal] if refusal else [])
+
+
+@pytest.mark.parametrize(
+    ("protocol", "running", "has_sctp", "refusal"),
+    [
+        ("auto", "tcp", True, ONE_LINK),
+        ("auto", "", False, "the kernel has no SCTP"),
+        ("auto", "", True, ""),
+        ("tcp", "tcp", False, ""),
+    ],
+)
+def test_a_highstate_refuses_the_same(
+    protocol, running, has_sctp, refusal, *, example, monkeypatch
+):
+    pillar = example("three_node")
+    pillar["storage"]["dlm_protocol"] = protocol
+    link = Plan((Change.between("corosync.conf:nodelist.node[ha-host1].ring1_addr", None, "a"),))
+    monkeypatch.setattr(corosync, "plan_conf", lambda *_, **__: link)
+    monkeypatch.setattr(corosync, "fitted", lambda _, spec, __: spec)
+    monkeypatch.setattr(lockspaces, "locks_over", lambda: running)
+    monkeypatch.setattr(kernel, "speaks_sctp", lambda: has_sctp)
+    conf = Conf(StepContext(Minion(opts={"id": load(pillar).nodes[0].minion_id}), pillar))
+    with pytest.raises(Refused, match=refusal) if refusal else nullcontext():
+        assert conf.plan() == link

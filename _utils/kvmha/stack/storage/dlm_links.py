@@ -1,0 +1,34 @@
+"""With several corosync links, DLM must use SCTP.
+
+Over TCP, the storage hangs when link 0 fails, because corosync goes on and nobody is fenced.
+"""
+
+from __future__ import annotations
+
+from kvmha.core.errors import Refused
+from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.host import kernel
+from kvmha.stack.resources.desired import initial
+from kvmha.stack.storage import lockspaces
+
+# Each is a message with its hint.
+USES_TCP = (
+    "DLM uses TCP, so with several links the shared storage hangs if link 0 fails",
+    "set it to sctp, and deploy with allow=cluster_stop, which restarts all VMs; or keep "
+    "one link; or set it to tcp to accept the risk",
+)
+NO_SCTP = (
+    "the kernel has no SCTP, which DLM needs to use several links",
+    "run `modprobe sctp` there: the module is not installed, or /etc/modprobe.d blocks it",
+)
+
+
+def refuse_tcp(spec: ClusterSpec) -> None:
+    """Raise Refused if this host would use TCP on several links, unless the pillar chooses that."""
+    is_default = spec.storage.dlm_protocol == "auto" and initial(spec)
+    if not (spec.storage.uses_dlm and len(spec.nodes[0].links) > 1 and is_default):
+        return
+    if lockspaces.locks_over() == "tcp":
+        raise Refused(f"storage.dlm_protocol: {USES_TCP[0]}", hint=USES_TCP[1])
+    if not kernel.speaks_sctp():
+        raise Refused(NO_SCTP[0], hint=NO_SCTP[1])
