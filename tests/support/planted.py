@@ -14,6 +14,7 @@ from typing import Any
 from lxml import etree
 
 from kvmha.core.errors import texts
+from kvmha.core.values import MILLISECOND
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.cib_settings import of_cib
@@ -66,7 +67,7 @@ def refusals(spec: ClusterSpec, text: str, observed: dict[str, Any]) -> list[str
     votes = len(spec.nodes) + (1 if spec.corosync.quorum.device.model else 0)
     well = {
         "cmap": {
-            "totem.token": str(spec.corosync.token),
+            "totem.token": str(spec.corosync.token // MILLISECOND),
             "runtime.votequorum.ev_barrier": str(votes),
             "runtime.votequorum.two_node": str(int(two)),
         },
