@@ -21,13 +21,16 @@ from kvmha.observing.problems import vms as problems_vms
 from kvmha.observing.problems.grouping import grouped
 from kvmha.observing.problems.status import combined
 
-# Costly, and judged by no gate and no step after one.
+# Slow to collect, and used neither by a gate nor by a step after one.
 _FOR_REPORTS = {Aspect.RESTARTS, Aspect.VM_BACKUPS, Aspect.EVENTS, Aspect.SERVICES}
 _SETTLE = 30  # seconds that nodes wait for Pacemaker in one job, which saves further jobs
 
 
 def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return ``timeout`` and ``interval`` in seconds, and ``waits_for`` of the gate ``name``."""
+    """Return the settings of the health check (gate) ``name``.
+
+    The keys are ``timeout`` and ``interval``, in seconds, and ``waits_for``, a text for the user.
+    """
     gate, cluster = gates.gate(name), master.cluster(spec)[1]
     return {
         "timeout": gate.deadline(cluster).total_seconds(),
@@ -39,10 +42,10 @@ def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) ->
 def check_gate(
     master: Master, name: str, spec: dict[str, Any] | str | None = None, *, writing: bool = False
 ) -> dict[str, Any]:
-    """Observe all nodes; return the ``problems`` that keep the gate ``name`` closed.
+    """Query all nodes, and return the ``problems`` that fail the health check (gate) ``name``.
 
-    ``is_final`` is True if the gate stays closed until somebody intervenes. With ``writing``
-    each guest with a serial heartbeat must write between two looks, and for a thorough gate each
+    ``is_final`` is True if the check cannot pass until somebody intervenes. With ``writing`` each
+    guest with a serial heartbeat must write between two snapshots, and for a thorough gate each
     node writes a small file on every filesystem, which all then read. Changes nothing else.
     """
     gate, (pillar, cluster) = gates.gate(name), master.cluster(spec)
@@ -67,7 +70,7 @@ def check_gate(
 
 
 def validate(master: Master, spec: dict[str, Any] | str | None = None) -> list[str]:
-    """Return the problems that a validation finds. Writes test files."""
+    """Run the full validation of the cluster, and return its problems. Writes test files."""
     return list(check_gate(master, "validated", spec, writing=True)["problems"])
 
 
@@ -90,9 +93,10 @@ def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
 
 
 def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list[str]:
-    """Return the incidents of this run, and past failures as the gate ``name`` saw them.
+    """Return notes for the report: this run's incidents, and past failures of resources.
 
-    After a validation also lost SBD disks, pending restarts, and guests that were not checked.
+    If the gate ``name`` is a validation, the notes also list lost SBD disks, pending restarts, and
+    guests that were not checked.
     """
     cluster = master.cluster(spec)[1]
     status = combined(cluster, latest(master, spec))
@@ -105,12 +109,12 @@ def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list
 
 
 def earlier(master: Master, now: Snapshot) -> Snapshot:
-    """Return the look before the latest; ``now`` if there was none."""
+    """Return the snapshot before the latest one, or ``now`` if there is none."""
     return master.run.earlier or now
 
 
 def latest(master: Master, spec: dict[str, Any] | str | None) -> Snapshot:
-    """Return the latest snapshot of this run, or take the first."""
+    """Return the latest snapshot of this run; query the nodes if there is none yet."""
     pillar, cluster = master.cluster(spec)
     return master.run.latest or observe(master, cluster, pillar)
 
@@ -139,7 +143,10 @@ def observe(
 
 
 def keep_as_latest(master: Master, snapshot: Snapshot, *, is_unjudged: bool) -> None:
-    """Make ``snapshot`` the latest look; if it ``is_unjudged``, a validation begins with it."""
+    """Store ``snapshot`` as the latest of this run, and record its incidents.
+
+    ``is_unjudged`` means that no health check has used it yet, so a validation can start from it.
+    """
     run = master.run
     run.earlier, run.latest, run.is_unjudged = run.latest, snapshot, is_unjudged
     incidents.remember(master, snapshot)

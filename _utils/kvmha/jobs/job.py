@@ -1,4 +1,4 @@
-"""The cluster as the steps of a job use it: look, ask nodes, wait."""
+"""The ``Job`` class, through which a job's steps query the cluster, call nodes and wait."""
 
 from __future__ import annotations
 
@@ -33,11 +33,12 @@ R = TypeVar("R")
 
 @dataclass
 class Job:
-    """A job on ``cluster``, with the digest of its ``pillar``; ``snapshot`` is the latest.
+    """The context of one command that changes ``cluster``, with the latest ``snapshot`` of it.
 
-    The runner sets ``allowed``, the disruption that its preview had, and the ``command`` as typed.
-    ``needs`` are the aspects in the snapshot, and ``node`` is the host that the command names.
-    With a ``focus``, the snapshot may lack the nodes that have nothing to do with its VMs.
+    ``pillar`` is the digest of the pillar. ``needs`` are the kinds of facts (aspects) in the
+    snapshot, and ``node`` is the host that the command names. The runner sets ``allowed``, the
+    disruption shown in the preview, and ``command``, the command line. With a ``focus`` on some
+    VMs, the snapshot may lack the nodes that are unrelated to them.
     """
 
     master: Master
@@ -50,13 +51,13 @@ class Job:
     node: str = ""
     focus: Focus | None = None
     _first: Mapping[str, FirstLook] = field(default_factory=dict)  # until something may change
-    _told_cuts: set[str] = field(default_factory=set)  # nodes, in their answers to the last call
+    _reported_cuts: set[str] = field(default_factory=set)  # nodes that reported forced stops
 
     @classmethod
     def of(
         cls, master: Master, spec: dict[str, Any] | None = None, needs: frozenset[Aspect] = USUAL
     ) -> Job:
-        """Look at the cluster for a step of a deployment, which has the lock already."""
+        """Return a job with a new snapshot, for a deployment step that already holds the lock."""
         pillar, cluster = master.cluster(spec)
         return cls(master, pillar, cluster, observe(master, cluster, pillar, needs), needs=needs)
 
@@ -71,10 +72,10 @@ class Job:
         needs: Collection[Aspect] = USUAL,
         focus: Focus | None = None,
     ) -> Job:
-        """Lock the cluster for ``title``, unless this is a ``test``, and look at it.
+        """Start a job: lock the cluster under the name ``title``, and take a snapshot.
 
-        Raises KvmhaError where the pillar has no ``node``, and Refused where Pacemaker may run but
-        no node could ask it.
+        A ``test`` takes no lock. Raises KvmhaError if ``node`` is not in the pillar, and Refused if
+        Pacemaker may be running but no node could query it.
         """
         pillar, cluster = master.cluster(None)
         if node and not cluster.node(node):
@@ -98,7 +99,7 @@ class Job:
         )
         marked = [name for name in marks if marks[name]]
         if focus:
-            job._look_first(focus, marked)
+            job._take_first_snapshot(focus, marked)
         else:
             job.snapshot = observe(master, cluster, pillar, job.needs, needed=[node, *marked])
         if not test:
@@ -107,16 +108,16 @@ class Job:
         for name in marks.keys() & (idle | master.run.absent):
             for mark in marks[name]:
                 files.remove(mark)
-        job._refuse_blind()
+        job._require_pacemaker_status()
         return job
 
     @property
     def nodes(self) -> Nodes:
-        """The nodes of the cluster, to call them."""
+        """The client for remote calls to the cluster's nodes."""
         return Nodes.of(self.master, self.pillar, self.cluster)
 
-    def _look_first(self, focus: Focus, marked: Collection[str]) -> None:
-        """Look, and wait only for the nodes that ``focus`` needs, and for ``marked`` ones."""
+    def _take_first_snapshot(self, focus: Focus, marked: Collection[str]) -> None:
+        """Query all nodes, but wait only for those that ``focus`` needs and the ``marked`` ones."""
         nodes = self.nodes
 
         def snapshot(answers: Mapping[str, FirstLook | Unknown]) -> Snapshot:
@@ -141,7 +142,10 @@ class Job:
         keep_as_latest(self.master, self.snapshot, is_unjudged=False)
 
     def _await_earlier_run(self) -> None:
-        """A busy node stays so until it says otherwise, or is silent and no longer a member."""
+        """Wait until no node is still working for an earlier command.
+
+        A node counts as busy until it reports that it is idle, or is unreachable and not a member.
+        """
         heard = [node for node in self.snapshot.nodes if node.answered and not node.failure]
         names = [it.name for it in heard if isinstance(it.minion, Unknown) or it.minion.busy]
 
@@ -160,8 +164,11 @@ class Job:
             lock.wait_until_idle(self.master, self.cluster, still_busy)
             self.look(self.needs)
 
-    def _refuse_blind(self) -> None:
-        """Without Pacemaker's view, each VM would seem to run outside the cluster."""
+    def _require_pacemaker_status(self) -> None:
+        """Raise Refused if no node could query Pacemaker.
+
+        Without Pacemaker's status, each VM would seem to run outside the cluster.
+        """
         heard = [node for node in self.snapshot.nodes if node.answered]
         if all(node.failure for node in heard):
             refuse([f"{node.name}: {node.failure}" for node in heard])
@@ -171,7 +178,7 @@ class Job:
     def look(
         self, needs: Collection[Aspect] = USUAL, nodes: Collection[str] | None = None
     ) -> Snapshot:
-        """Take a new ``snapshot`` of ``nodes``, or of all, with ``needs`` and the basic aspects."""
+        """Take a new ``snapshot`` of ``nodes`` (default: all), with basic facts and ``needs``."""
         self.needs, self._first = BASIC.union(needs), {}
         self.snapshot = observe(
             self.master, self.cluster, self.pillar, self.needs, nodes=nodes, needed=[self.node]
@@ -179,7 +186,7 @@ class Job:
         return self.snapshot
 
     def hosts(self, vms: Collection[str]) -> list[str]:
-        """Return the nodes that run one of ``vms``; by Pacemaker where libvirt did not tell."""
+        """Return the nodes that run any of ``vms``, by libvirt, or by Pacemaker if that failed."""
         seen = self.snapshot
         managed = (host for vm in vms for host in seen.active_on(seen.resource_of(vm)))
         unheard = {
@@ -190,15 +197,18 @@ class Job:
         return sorted(unheard.union(*map(seen.hosts, vms)))
 
     def heard_hosts(self, vm: str) -> tuple[str, ...]:
-        """Return the nodes whose libvirt runs ``vm``; raise Refused if its host did not tell."""
+        """Return the nodes on which libvirt reports ``vm`` as running.
+
+        Raises Refused if Pacemaker has the VM on a node whose libvirt could not be queried.
+        """
         if reasons := self.snapshot.unknown(Aspect.HYPERVISOR, self.hosts([vm])):
             raise Refused(f"Pacemaker has {vm} on {reasons[0]}", hint="salt-run kvmha.status")
         return self.snapshot.hosts(vm)
 
     def find_power_cuts(self, hosts: Collection[str]) -> None:
-        """Learn which VMs ``hosts`` have forced off, unless they said so in the last call."""
+        """Record which VMs ``hosts`` have forced off; skip hosts that have just reported it."""
         heard = (host for host in hosts if self.snapshot.node(host).answered)
-        if untold := [host for host in heard if host not in self._told_cuts]:
+        if untold := [host for host in heard if host not in self._reported_cuts]:
             seen = gather.observe_cluster(self.nodes, [Aspect.HOST], names=untold)
             incidents.remember(self.master, seen)
 
@@ -207,11 +217,11 @@ class Job:
         return [node.name for node in self.cluster.nodes if not self.snapshot.is_member(node.name)]
 
     def leave_out(self, nodes: Collection[str]) -> None:
-        """From now on, neither ask ``nodes`` nor wait for them."""
+        """Exclude ``nodes`` from the rest of this run: they are neither called nor waited for."""
         self.master.run.out = tuple(nodes)
 
     def leader(self, *, without: Collection[str] = (), preferring: Collection[str] = ()) -> str:
-        """Return the leader among the nodes that can change the CIB; Refused without quorum."""
+        """Choose the node that changes the CIB; raise Refused if no candidate has quorum."""
         nodes = [node for node in self.snapshot.nodes if node.name not in without]
         nodes = [node for node in nodes if node.runs_pacemaker and node.is_quorate]
         if not nodes:
@@ -221,7 +231,7 @@ class Job:
         return leader(names, view.online, view.flags)
 
     def node_for(self, vm: str) -> str:
-        """Return the node that runs ``vm``, else the leader; Refused without quorum there."""
+        """Return the host of ``vm``, or the leader if it is off; raise Refused without quorum."""
         hosts = self.heard_hosts(vm)
         return self.leader(
             without=[n.name for n in self.cluster.nodes if hosts and n.name not in hosts]
@@ -246,7 +256,7 @@ class Job:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> R:
-        """``ask`` for a function that ``lasts``, and say that it needs the master no more."""
+        """Run a long task (``@lasts``) on ``node``; print that it continues without the master."""
         self.master.progress(f"  {node} goes on if this command ends; see salt-run kvmha.tasks")
         return self.ask(node, function, *args, **kwargs)
 
@@ -264,13 +274,16 @@ class Job:
         if not node_calls.is_look(function):
             self._first = {}
         results = self.nodes.ask_each(nodes, function, *args, **kwargs)
-        self._told_cuts = set() if node_calls.is_look(function) else set(results)
+        self._reported_cuts = set() if node_calls.is_look(function) else set(results)
         return results
 
     def answered(
         self, function: Callable[Concatenate[C, P], R], /, *args: P.args, **kwargs: P.kwargs
     ) -> dict[str, R | Unknown]:
-        """Return the results of this call that came with the first look: see ``Focus``."""
+        """Return node -> result of a call that was already made with the job's first snapshot.
+
+        Empty if the call was not among those requests: see ``Focus``.
+        """
         _, request = node_calls.request(function, *args, **kwargs)
         if not self.focus or request not in self.focus.requests:
             return {}
@@ -286,19 +299,19 @@ class Job:
             self.master.progress(f"  {line}")
 
     def allowance(self, allow: AllowanceLike) -> Allowance:
-        """Return what ``allow`` of the command and the pillar permit; live migration always."""
+        """Return the disruption permitted by ``allow`` and the pillar, plus live migration."""
         given = Allowance.from_pillar(allow or {})
         return Allowance(Disruption.RELOAD) | given | allowance(self.master.pillar)
 
     def problems(self, gate: str = "vms") -> list[str]:
-        """Return what keeps ``gate`` closed; what is not deployed yet is no business of a job."""
+        """Return the problems that fail the health check ``gate``, ignoring undeployed objects."""
         names = self.master.in_service(self.cluster)
         return texts(gates.gate(gate).problems_among(self.cluster, self.snapshot, names))
 
     def undeployed_votes(self) -> list[str]:
-        """Return a reason to refuse if the pillar's nodes or quorum settings are not the cluster's.
+        """Return a reason to refuse the job if changes of nodes or quorum are not deployed yet.
 
-        Jobs take from the pillar whom to stop and start, and whether the rest keeps quorum.
+        Jobs use the pillar to decide which nodes to stop and start, and if the others keep quorum.
         """
         nodes = self.snapshot.nodes
         names = [node.name for node in nodes if node.runs_corosync]
@@ -309,7 +322,7 @@ class Job:
         return [f"the pillar is ahead of the cluster: {lines} (hint: {hint})"] if lines else []
 
     def wait(self, gate: str = "vms") -> None:
-        """Look until ``gate`` is open; raise TimedOut with what keeps it closed."""
+        """Poll until the health check ``gate`` passes; raise TimedOut with its problems."""
 
         def missing() -> str:
             self.look(self.needs | gates.gate(gate).needs)

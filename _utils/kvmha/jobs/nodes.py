@@ -1,4 +1,4 @@
-"""The master's side of a call to nodes. See ADR 51, and ADR 77 for the wait."""
+"""Remote calls from the master to the nodes. See ADR 51, and ADR 77 for the timeouts."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ SILENT = Unknown(
     "its minion does not respond (hint: check that the host is up and salt-minion is running)"
 )
 UNSIGNED = Unknown(str(waiting.UNSIGNED["ret"]))
-_LOOKS = ("kvmha_job.look", "kvmha_observe.versions", "test.ping")
+_READ_ONLY_FUNCTIONS = ("kvmha_job.look", "kvmha_observe.versions", "test.ping")
 _VM_ARGUMENTS = ("vm", "vms", "name", "names")
 
 
 class Wait(Enum):
-    """The wait for a node whose answer the caller can do without."""
+    """How long to wait for a node whose response is optional."""
 
     NO = auto()
     BRIEFLY = auto()
@@ -45,12 +45,15 @@ Waits = Callable[[Mapping[str, R | Unknown]], Mapping[str, Wait]]  # given the a
 
 
 def is_silent(answer: object) -> bool:
-    """Return True if ``answer`` does not even show that its minion is alive."""
+    """Return True if the minion gave no response, or none with a valid signature."""
     return answer in (SILENT, UNSIGNED)
 
 
 def required(answers: Mapping[str, R | Unknown]) -> dict[str, R]:
-    """Return ``answers``; raise KvmhaError, or Silent, with the reason of each unknown one."""
+    """Return ``answers`` if every node has a result; otherwise raise with each node's reason.
+
+    The error is Silent if a minion did not respond, and KvmhaError for other failures.
+    """
     if lines := [f"{node}: {it.reason}" for node, it in answers.items() if isinstance(it, Unknown)]:
         raise (Silent if SILENT in answers.values() else KvmhaError)("\n".join(lines))
     return {node: it for node, it in answers.items() if not isinstance(it, Unknown)}
@@ -58,10 +61,11 @@ def required(answers: Mapping[str, R | Unknown]) -> dict[str, R]:
 
 @immutable
 class Nodes:
-    """The ``minions`` that the master can call: name -> id.
+    """A client for remote calls to ``minions``, a mapping of node name -> minion ID.
 
-    ``pillar`` is the digest of the master's document, ``cluster`` the name that confirms an action.
-    ``deadline`` is the seconds for a check, ``patience`` those for a needed minion's sign of life.
+    ``pillar`` is the digest of the master's pillar. ``cluster`` is the cluster's name, which is
+    sent as the confirmation of a change. ``deadline`` is the timeout of a check, and ``patience``
+    the time for a required minion to show that it is alive, both in seconds.
     """
 
     master: Master
@@ -74,7 +78,7 @@ class Nodes:
 
     @classmethod
     def of(cls, master: Master, pillar: str, cluster: ClusterSpec, silent: float = 0) -> Nodes:
-        """Return the nodes of ``cluster``. ``silent`` replaces the pillar's deadline."""
+        """Return a client for the nodes of ``cluster``; ``silent`` overrides its timeouts (s)."""
         minions = {node.name: node.minion_id for node in cluster.nodes}
         deadline = float(silent) or cluster.deadlines.check.total_seconds()
         usual = cluster.deadlines.answer.total_seconds(), master.opts.get("gather_job_timeout", 0)
@@ -83,11 +87,11 @@ class Nodes:
 
     @classmethod
     def by_id(cls, master: Master, ids: Collection[str]) -> Nodes:
-        """Return minions that need not be nodes, for functions that take a ``Minion``."""
+        """Return a client for any minion ``ids``, to call functions that take a ``Minion``."""
         return cls(master, {minion: minion for minion in ids})
 
     def within(self, seconds: float) -> Nodes:
-        """Return these nodes for a poll: a call ends after ``seconds``, whoever still works."""
+        """Return a copy for polling: its calls end after ``seconds``, even if nodes are busy."""
         return replace(self, limit=seconds)
 
     def ask(
@@ -98,7 +102,7 @@ class Nodes:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> R:
-        """Run ``function`` on ``node``, and return its result; raise as ``required`` does."""
+        """Run ``function`` on ``node``, and return its result; raise KvmhaError if it fails."""
         return self.ask_each([node], function, *args, **kwargs)[node]
 
     def ask_each(
@@ -109,7 +113,7 @@ class Nodes:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> dict[str, R]:
-        """Do the same on all ``nodes`` at once; return node -> result."""
+        """Run ``function`` on ``nodes`` at once; return node -> result, or raise if any fails."""
         return required(self.try_until(lambda _: {}, nodes, function, *args, **kwargs))
 
     def try_each(
@@ -120,9 +124,9 @@ class Nodes:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> dict[str, R | Unknown]:
-        """Return node -> result, or the reason why there is none.
+        """Run ``function`` on ``nodes``; return node -> result, or Unknown with the reason.
 
-        Hosts that this command has found absent are waited for only if no other is asked.
+        Hosts already found absent in this run are waited for only if all ``nodes`` are absent.
         """
         absent = self.master.run.absent
         waits = {} if absent.issuperset(nodes) else dict.fromkeys(absent, Wait.NO)
@@ -137,9 +141,10 @@ class Nodes:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> dict[str, R | Unknown]:
-        """Like ``try_each``; after each answer, ``waits`` names the nodes that are not needed.
+        """Run ``function`` on ``nodes``; return node -> result, or Unknown with the reason.
 
-        A function that ``lasts`` unlocks the cluster for good.
+        ``waits`` is called after each response, and returns the nodes that get a shorter timeout.
+        Calling a long task (``@lasts``) releases the cluster's lock for the rest of the command.
         """
         entry, request = node_calls.request(function, *args, **kwargs)
         request["spec"] = self.pillar
@@ -165,9 +170,10 @@ class Nodes:
         parse: Callable[[str, Any], R | Unknown],
         waits: Waits[R] = lambda _: {},
     ) -> dict[str, R | Unknown]:
-        """Call a Salt function by its name: one of Salt's own, or the check of the versions.
+        """Call the Salt function named ``function`` on ``nodes``; return node -> result or Unknown.
 
-        ``parse`` gets a node and its response.
+        Used directly for Salt's own functions and the version check. ``parse`` converts a node's
+        response into its result.
         """
         answers: dict[str, R | Unknown] = {}
 
@@ -191,12 +197,12 @@ class Nodes:
         kwargs: dict[str, Any],
         waits: Callable[[Replies], Mapping[str, Wait]] = lambda _: {},
     ) -> Replies:
-        """Publish one Salt job; return node -> its reply, unread. Silent nodes are missing."""
+        """Publish one Salt job; return node -> raw reply, omitting nodes that do not respond."""
         names = {minion: node for node, minion in self.minions.items() if node in nodes}
         if not names:
             return {}
         command = commands.current()
-        if function not in _LOOKS:
+        if function not in _READ_ONLY_FUNCTIONS:
             read_only.refuse(f"call {function} on a node")
             commands.acts([kwargs.get("arguments", {}).get(key) for key in _VM_ARGUMENTS])
         world = self.master.world
@@ -228,7 +234,7 @@ class Nodes:
         return by_name(replies)
 
     def _post_history(self, lines: SealedLines) -> None:
-        """Publish ``lines`` to all nodes, and wait for none."""
+        """Send the command history ``lines`` to all nodes, without waiting for a response."""
         entry, request = node_calls.request(receive, lines)
         request["confirm"] = request["name"]
         with self.master.world.start([*self.minions.values()], entry, request, lambda _: None):

@@ -1,4 +1,4 @@
-"""A node's part in every job: the shared checks, and the end of the master's log of commands."""
+"""Node functions that all jobs share: common checks, and receiving the command history."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def plan_votes(here: NodeContext) -> Plan:
 
 @lasts  # so the next command does not wait for it
 def receive(here: Minion, lines: SealedLines) -> bool:
-    """Add ``lines`` to this node's history; return False if it keeps none."""
+    """Add the master's ``lines`` to this node's history; return False if it has no history."""
     store = Store.of_host()
     is_kept = store.folder.exists()
     if is_kept and (batch := lines.news(here.opts, store)):

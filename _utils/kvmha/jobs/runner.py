@@ -1,4 +1,4 @@
-"""The job runner: a job returns its steps, and this previews or performs them. See ADR 48."""
+"""The job runner, which previews or performs the steps that a job has planned. See ADR 48."""
 
 from __future__ import annotations
 
@@ -27,11 +27,12 @@ from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 
 @immutable
 class JobStep:
-    """What the preview shows (``plan``), and the action that does it.
+    """One step of a job: its ``plan`` for the preview, and the function ``act`` that applies it.
 
-    ``act`` returns what the result reports; None stands for the planned changes. It also runs if
-    ``plan`` is empty, to finish what a killed run began. ``title`` is its progress line, ``gate``
-    must be open before the next step, and ``if_failed`` says what a failure leaves behind.
+    ``act`` returns the changes to report, or None if they are the planned ones. It also runs if
+    ``plan`` is empty, to finish an interrupted run. ``title`` is the progress line. The health
+    check ``gate`` must pass before the next step. ``if_failed`` describes the state after a
+    failure.
     """
 
     plan: Plan
@@ -42,13 +43,13 @@ class JobStep:
 
     @classmethod
     def wait_for(cls, gate: str) -> JobStep:
-        """Return a step that only waits until ``gate`` is open."""
+        """Return a step that only waits until the health check ``gate`` passes."""
         return cls(Plan(), lambda: None, gate=gate)
 
 
 @immutable
 class Work:
-    """The steps of a job, in order. Without steps there is nothing to do, and ``notes`` say why.
+    """The ordered steps of a job. If there are none, ``notes`` explain why nothing is needed.
 
     The user must type ``confirm``, if any, to cause ``effect`` ("stops db1").
     A job that needs ``allow`` as well has a ``command``: its runner function and arguments.
@@ -82,12 +83,12 @@ def run(
     needs: Collection[Aspect] = USUAL,
     focus: Focus | None = None,
 ) -> dict[str, Any]:
-    """Return the preview of the work that ``plan`` returns, or perform it and return the result.
+    """Run a job: call ``plan``, and return a preview (``test``) or the result of its steps.
 
-    ``title`` names the job to others that find the cluster locked, and ``node`` is an argument
-    that must be a node. Without ``allow``, the confirmation permits all. The waits for
-    ``window`` and for the attendant's answer hold no lock; after each, the work is planned and
-    checked again. See ``Job`` for ``needs`` and ``focus``.
+    ``title`` names the job to others that find the cluster locked, and ``node`` is an argument that
+    must be a node. Without ``allow``, the confirmation permits all. The waits for ``window`` and
+    for the user's answer hold no lock; after each, the work is planned and checked again. See
+    ``Job`` for ``needs`` and ``focus``.
     """
     again = partial(run, master, title, plan, test=False, node=node, needs=needs, focus=focus)
     user, out = attendant.current(), master.run.out
@@ -119,7 +120,7 @@ def run(
         master.run.out = out
         return again(confirm=work.confirm, allow=allow, window=window)
     if user.confirms and not confirm:
-        confirm = _confirmed_unseen(work, focus)
+        confirm = _confirmation_for_yes(work, focus)
     if work.confirm:
         refuse_unconfirmed(confirm, work.confirm, work.effect)
     if window:
@@ -151,8 +152,8 @@ def preview(steps: Sequence[JobStep]) -> Plan:
     return replace(Plan.joined(step.plan for step in steps), base=base)
 
 
-def _confirmed_unseen(work: Work, focus: Focus | None) -> str:
-    """Return what ``--yes`` confirms: in a command for some VMs, no other VM."""
+def _confirmation_for_yes(work: Work, focus: Focus | None) -> str:
+    """Return the ``confirm`` value implied by ``--yes``; empty if unnamed VMs are affected."""
     named = focus.vms if focus else work.named
     return "" if named and {*names_in(work.confirm)} - {*named} else work.confirm
 
@@ -162,7 +163,7 @@ def _effects(todo: Plan) -> list[str]:
 
 
 def perform(job: Job, steps: Iterable[JobStep]) -> Plan:
-    """Run each step and wait for its gate; return what was done. The first error ends it."""
+    """Run each step and its health check, and return the changes. Stops at the first error."""
     commands.acts()
     done = []
     for step in steps:
@@ -184,21 +185,22 @@ def perform(job: Job, steps: Iterable[JobStep]) -> Plan:
 
 
 def in_sequence(results: Sequence[Plan]) -> Plan:
-    """Join ``results``; a VM that has moved several times gets its first and its last place."""
+    """Merge consecutive ``results``; a VM that moved repeatedly keeps its first and last host."""
     whole, first = Plan.joined(results), Plan.joined(reversed(results)).placement
     placement = {name: (first[name][0], after) for name, (_, after) in whole.placement.items()}
     return replace(whole, placement=placement)
 
 
 def command_line(function: str, *arguments: str) -> str:
-    """Return what to type to call the runner function ``function``."""
+    """Return the ``salt-run`` command line for the runner function ``function``."""
     return shlex.join(["salt-run", f"kvmha.{function}", *arguments])
 
 
 def is_permitted(todo: Plan, allow: AllowanceLike) -> bool:
-    """Return True if the command's ``allow`` replaces ``confirm``; Refused if ``todo`` exceeds it.
+    """Return True if the command's ``allow`` makes ``confirm`` unnecessary for the plan ``todo``.
 
-    The pillar's ``allow`` does not count, and a loss of data always needs ``confirm``.
+    Raises Refused if ``todo`` is more disruptive than ``allow``. The pillar's ``allow`` does not
+    count, and a loss of data always needs ``confirm``.
     """
     allowed = Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
     if above := Plan(tuple(change for change in todo.changes if not allowed.covers(change))):

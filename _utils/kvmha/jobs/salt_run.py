@@ -1,4 +1,4 @@
-"""What the functions of ``salt-run kvmha...`` have in common; ``opts`` is their ``__opts__``."""
+"""Shared code of the ``salt-run kvmha.*`` functions; ``opts`` is always their ``__opts__``."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def answer_of(
     needs_document: bool = True,
     **kwargs: Any,
 ) -> dict[str, Any]:
-    """Return what a function of this folder answers; an error as ``problems``.
+    """Call ``function`` with the master, and return its result, or an error as ``problems``.
 
     Selectors in the argument ``vms`` are replaced by the names of their VMs.
     """
@@ -52,7 +52,7 @@ def job(
     minion: str,
     **options: Any,
 ) -> dict[str, Any]:
-    """Return the plan that ``work`` returns for the runner's ``function``; for people as a text."""
+    """Run ``work`` for the runner ``function``; return its plan, as text for a person, or data."""
     answer = answer_of(opts, work, None, minion, **options)
     status = exit_status(context, "changes" in answer)
     if "changes" not in answer or not is_for_people(opts, function):
@@ -69,7 +69,10 @@ def view(
     minion: str,
     **options: Any,
 ) -> dict[str, Any]:
-    """Return the data that the first of ``shown`` returns; for people, the text of the second."""
+    """Run a read-only runner ``function``; return its result, as text for a person, or data.
+
+    ``shown`` is a pair of functions: one collects the data, and the other formats it.
+    """
     look, text = shown
     answer = answer_of(opts, look, None, minion, **options)
     status = exit_status(context, "problems" not in answer)
@@ -92,7 +95,7 @@ def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]
 
 
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:
-    """Return the master with the document that is asked for; ``pillar`` may bring one."""
+    """Load the ``Master``, with the cluster definition from ``pillar``, ``minion`` or its own."""
     keep_quiet(opts)
     master = Master.load(opts, str(minion), is_given="kvmha" in (pillar or {}))
     misplaced.check(lambda: master.cluster(None)[1])
@@ -100,7 +103,7 @@ def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion:
 
 
 def with_file(opts: Mapping[str, Any], line: str) -> str:
-    """Return ``line``; where it is about a pillar file that Salt cannot read, with its path."""
+    """Add the file's path to the error ``line`` if it is about an unreadable pillar file."""
     from kvmha.stack.pillar.pillar_files import unread  # noqa: PLC0415 - ADR 80
 
     return unread(line, opts["pillar_roots"])

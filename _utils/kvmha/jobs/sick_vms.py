@@ -1,4 +1,4 @@
-"""The work of a job that waits for VMs, beside VMs that were sick before it."""
+"""Keep a job from waiting for VMs that were already unhealthy before it began."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from kvmha.observing.problems import sickness
 
 
 def beside_sick_vms(name: str, plan: Callable[[Job], Work], *, test: bool) -> Callable[[Job], Work]:
-    """Return ``plan`` of the job ``name``, with those VMs excused at gates and named in notes."""
+    """Wrap ``plan`` so that health checks skip VMs that were already unhealthy; notes list them."""
 
     def planned(job: Job) -> Work:
         master = job.master

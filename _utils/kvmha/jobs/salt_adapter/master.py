@@ -34,9 +34,10 @@ R = TypeVar("R")
 
 @immutable
 class Master:
-    """Salt's ``opts`` of the master, and its own ``pillar``, with the document of this run.
+    """A job's access to the Salt master: its ``opts``, its ``pillar``, and the state of the run.
 
-    ``simulation`` takes the place of the real nodes and clock.
+    The pillar includes the cluster definition (document) that this run uses. In tests,
+    ``simulation`` replaces the real nodes and clock.
     """
 
     opts: Mapping[str, Any]
@@ -55,7 +56,7 @@ class Master:
     def of_state(
         cls, opts: Mapping[str, Any], pillar: Mapping[str, Any], context: MutableMapping[str, Any]
     ) -> Master:
-        """Return the master for a state, which shares its run by Salt's ``context``.
+        """Return the ``Master`` for a Salt state; all states share one run through ``context``.
 
         In an orchestration, Salt replaces the option ``user`` by the caller, such as
         ``sudo_alice``. That may be no account, and must not own the master's files.
@@ -68,7 +69,8 @@ class Master:
     def load(cls, opts: Mapping[str, Any], minion: str = "", *, is_given: bool = False) -> Master:
         """Return the master with a freshly compiled pillar.
 
-        Unless the caller's document ``is_given``, ``document_of_node`` may replace the master's.
+        The cluster definition may come from a node's pillar (see ``document_of_node``), unless the
+        caller has passed one (``is_given``).
         """
         import salt.loader  # noqa: PLC0415 - the library loads without Salt
 
@@ -84,7 +86,7 @@ class Master:
 
     @property
     def world(self) -> World:
-        """The nodes and the clock."""
+        """The interface to the minions and the clock: real, or simulated."""
         return self.simulation or SaltWorld(self.opts)
 
     def wait(self, missing: Callable[[], str], *, timeout: float, interval: float = 1.0) -> None:
@@ -127,7 +129,7 @@ class Master:
         )
 
     def cluster(self, spec: Mapping[str, Any] | str | None) -> tuple[str, ClusterSpec]:
-        """Return the digest of the document, by which nodes know it, and the cluster."""
+        """Return the digest by which nodes identify the pillar, and the parsed cluster spec."""
         digest, cluster = own_pillar(self.opts["id"], self.pillar, spec)
         pki.refuse_unverifiable(self.opts, [node.minion_id for node in cluster.nodes])
         if command := commands.current():
@@ -139,11 +141,11 @@ class Master:
         return [node.name for node in cluster.nodes if node.name not in self.run.out]
 
     def document(self, spec: Mapping[str, Any] | str | None) -> Mapping[str, Any]:
-        """Return ``spec``, by default the document in the master's pillar."""
+        """Return the raw cluster definition: ``spec``, or by default the master's pillar."""
         return own_document(self.pillar, spec)
 
     def document_of_run(self) -> dict[str, Any]:
-        """Return the pillar data that makes an orchestration use this run's document."""
+        """Return pillar data that passes this run's cluster definition to an orchestration."""
         return {DOCUMENT: self.pillar[DOCUMENT]} if DOCUMENT in self.pillar else {}
 
     @property
@@ -156,27 +158,27 @@ class Master:
         return members.folder_of(self.config_folder, cluster)
 
     def keep(self, cluster: ClusterSpec, name: str, record: object) -> None:
-        """Write ``record`` as the file ``name`` into that folder."""
+        """Write ``record`` as JSON to the file ``name`` in the cluster's folder on the master."""
         data, owner = records.text_of(record, sort_keys=True).encode(), self.opts.get("user", "")
         authkey.keep(self.folder_of(cluster) / name, data, mode=0o600, owner=owner)
 
     def record(self, cluster: ClusterSpec, name: str, kind: type[R], hint: str = "") -> R | None:
-        """Return what ``keep`` has written, if anything; see ``records.parse``."""
+        """Read the file ``name`` written by ``keep``; None if missing. See ``records.parse``."""
         path = self.folder_of(cluster) / name
         return records.parse(kind, files.read(path), path, hint=hint)
 
     def cached(self, cluster: ClusterSpec, name: str, kind: type[R]) -> R | None:
-        """Do the same for a record that is made anew if it cannot be read."""
+        """Read the cache file ``name`` written by ``keep``; None if it is missing or damaged."""
         path = self.folder_of(cluster) / name
         return records.parse_cache(kind, files.read(path), path)
 
     def sync(self, cluster: ClusterSpec, nodes: Collection[str]) -> None:
-        """Have ``nodes`` fetch our modules. A process keeps the library that it loaded before."""
+        """Sync kvmha's modules to ``nodes``. Running processes keep the code they have loaded."""
         minions = [node.minion_id for node in cluster.nodes if node.name in nodes]
         self.sync_minions(minions, cluster.deadlines.answer // SECOND)
 
     def sync_minions(self, minions: list[str], seconds: int = 30) -> None:
-        """Do the same for minions by their ids."""
+        """Sync kvmha's modules to the minions with these IDs, waiting up to ``seconds``."""
         if minions:
             with progress.awaiting(lambda: "the minions fetch kvmha's modules"):
                 upkeep(Upkeep.MODULES, lambda: self.world.sync(minions, seconds))

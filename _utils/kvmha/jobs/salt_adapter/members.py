@@ -1,7 +1,7 @@
-"""Which minions are nodes of which cluster, in files on the Salt master.
+"""The master's files that record which minions are nodes of which cluster.
 
-``_pillar/kvmha_pillar.py`` gives keys by these files alone, without this library: what a minion
-says of itself, its pillar included, decides nothing.
+``_pillar/kvmha_pillar.py`` distributes keys based only on these files, without this library. It
+trusts nothing that a minion reports about itself, including its pillar.
 """
 
 from __future__ import annotations
@@ -30,14 +30,15 @@ def plan(
     *,
     begins_leases: bool = False,
 ) -> Plan:
-    """Return whether a key must be made, and whether other minions than before are to get it.
+    """Plan the master's changes for a cluster: its corosync key, and the minions that get it.
 
-    ``pillar`` is the master's, which may bring a key of its own. ``proofs`` asks all nodes for
-    their ``authkey.proof`` of a challenge and returns minion -> proof of those whose own pillar
-    is the master's; it is called where a key that exists would go to further minions. Raises
-    Refused when none of them was a node before or has that key: then they are another cluster of
-    the same name. Raises it for nodes of another cluster, too. ``begins_leases`` records that
+    ``pillar`` is the master's, and may supply the key. ``proofs`` sends a challenge to all nodes,
+    and returns minion -> ``authkey.proof`` for those whose pillar matches the master's. It is
+    called before an existing key goes to more minions. ``begins_leases`` records that
     ``libvirt.locking: auto`` means disk leases.
+
+    Raises Refused if no such minion was a node before or has the key, since they are then another
+    cluster of the same name. Also raises it for nodes that belong to another cluster.
     """
     name, known = folder_of(config_dir, spec).name, read(config_dir)
     path = authkey.path_of(config_dir, name)
@@ -59,7 +60,7 @@ def plan(
 
 
 def plan_leases(config_dir: Path, spec: ClusterSpec, *, has_leases: bool) -> Plan:
-    """Return what makes the record of disk leases agree with a cluster that exists."""
+    """Plan to update the master's record of disk leases to match an existing cluster."""
     folder = folder_of(config_dir, spec)
     old = "virtlockd" if (folder / _LOCKING).exists() else None
     new = "virtlockd" if has_leases else None
@@ -69,15 +70,16 @@ def plan_leases(config_dir: Path, spec: ClusterSpec, *, has_leases: bool) -> Pla
 
 
 def awaits_leases(config_dir: Path, spec: ClusterSpec) -> bool:
-    """Return True if the cluster is to have disk leases by default, and none are recorded yet."""
+    """Return True if ``libvirt.locking: auto`` calls for disk leases that are not recorded yet."""
     is_wanted = spec.libvirt.locking == "auto" and spec.default_locking == "virtlockd"
     return is_wanted and not (folder_of(config_dir, spec) / _LOCKING).exists()
 
 
 def folder_of(config_dir: Path, spec: ClusterSpec) -> Path:
-    """Return the master's folder of ``spec``: under a former name until ``apply`` has renamed it.
+    """Return the cluster's folder on the master; it has a former name until ``apply`` renames it.
 
-    That one must have the very same minions, or any pillar could claim the key of another cluster.
+    A former name counts only if it has exactly the same minions. Otherwise any pillar could claim
+    the key of another cluster.
     """
     own = authkey.path_of(config_dir, spec.cluster.name).parent
     if spec.cluster.former_names and not (own / _FILE).exists():
@@ -89,7 +91,7 @@ def folder_of(config_dir: Path, spec: ClusterSpec) -> Path:
 
 
 def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -> None:
-    """Do what ``plan`` returned; ``owner`` is the user the master runs as."""
+    """Apply the changes ``todo`` from ``plan``; ``owner`` is the user that the master runs as."""
     path = authkey.path_of(config_dir, spec.cluster.name)
     if not todo:
         return
@@ -117,7 +119,7 @@ def apply(config_dir: Path, spec: ClusterSpec, todo: Plan, *, owner: str = "") -
 def read(config_dir: Path) -> dict[str, frozenset[str]]:
     """Return cluster -> ids of its minions, of all clusters that this master has deployed.
 
-    Raises KvmhaError for a file that holds something else.
+    Raises KvmhaError for a damaged file.
     """
     members = {}
     for path in sorted(Path(config_dir, "kvmha").glob(f"*/{_FILE}")):
@@ -137,7 +139,7 @@ def _minions(spec: ClusterSpec) -> frozenset[str]:
 
 
 def _first_name(path: Path, spec: ClusterSpec) -> Iterator[Change]:
-    """Yield the record of the first name; raise Refused if the pillar has lost that name."""
+    """Yield the change that records the original name; raise Refused if the pillar dropped it."""
     recorded, first = (files.read(path) or "").strip(), spec.cluster.first_name
     if recorded and recorded != first:
         raise Refused(

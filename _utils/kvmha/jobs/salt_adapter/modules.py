@@ -1,4 +1,4 @@
-"""Where the library meets Salt's execution modules: errors, consent and test mode."""
+"""Decorators for Salt's execution and runner functions: errors, confirmation and test mode."""
 
 from __future__ import annotations
 
@@ -35,28 +35,29 @@ hide_unclosed()
 
 
 def exit_status(context: dict[str, Any], well: bool) -> dict[str, Any]:
-    """Set the exit status of ``salt-run``: it takes it from the answer, events from the context.
+    """Set the runner's exit status (0 if ``well``), and return it as ``{"retcode": ...}``.
 
-    ``context`` is ``__context__`` of the runner.
+    ``salt-run`` reads it from the result, and events from ``context``, the runner's
+    ``__context__``.
     """
     context["retcode"] = int(not well)
     return {"retcode": int(not well)}
 
 
 def is_for_people(opts: Mapping[str, Any], function: str) -> bool:
-    """Tell whether salt-run itself was asked for ``function``, and for no form of its data.
+    """Return True if ``function`` was called directly by salt-run, without ``--out``.
 
-    People then get a text. Programs, over ``--out`` or the API, get the data.
+    The result is then shown as text. Programs, which use ``--out`` or the API, get the data.
     """
     return opts.get("fun") == f"kvmha.{function}" and not opts.get("output")
 
 
 def typed(function: Callable[P, R]) -> Callable[..., Any]:
-    """Give a function of a runner arguments of the types that it names; answer where one cannot be.
+    """Decorate a runner function to convert its arguments to their annotated types.
 
-    Answer also when a signal ends it. ``salt-run`` would show either with all lines of code that
-    led to it. Salt is told that any keyword is welcome: for an unknown one, ``salt-run`` would
-    exit with 0, and salt-api would call the function without it.
+    An invalid argument or a signal is returned as ``problems``, since ``salt-run`` would print a
+    traceback. The signature shown to Salt accepts any keyword, so that unknown ones are reported
+    here: ``salt-run`` would exit with 0, and salt-api would drop them silently.
     """
     from kvmha.jobs.salt_adapter.commands import recorded  # noqa: PLC0415 - ADR 80
 
@@ -68,7 +69,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
         return exit_status(function.__globals__["__context__"], False) | {"problems": [*problems]}
 
     def answered(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
-        is_local = _is_asked_here(function.__globals__.get("__opts__", {}))
+        is_local = _is_local_call(function.__globals__.get("__opts__", {}))
         kwargs = without_salts(signature, kwargs, is_local=is_local)
         if problems := unknown(f"kvmha.{function.__name__}", signature, kwargs):
             return failed(*problems)
@@ -103,7 +104,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
 
 
 def as_promised(salt: Mapping[str, Any]) -> Callable[[Callable[P, R]], Callable[P, R]]:
-    """Return a decorator that holds a function to "Changes nothing", if its help says that.
+    """Return a decorator that enforces read-only mode if a docstring has "Changes nothing".
 
     ``salt`` has ``__opts__``. ``typed`` and ``user_errors`` include this decorator.
     """
@@ -116,7 +117,7 @@ def as_promised(salt: Mapping[str, Any]) -> Callable[[Callable[P, R]], Callable[
         def call(*args: P.args, **kwargs: P.kwargs) -> R:
             own = read_only.Call(
                 function.__name__,
-                is_remote=not _is_asked_here(salt.get("__opts__", {})),
+                is_remote=not _is_local_call(salt.get("__opts__", {})),
                 has_document=bool(kwargs.get("pillar")) or _is_foreign(kwargs.get("spec")),
             )
             with read_only.during(read_only.current() or own):
@@ -132,13 +133,13 @@ def _is_foreign(spec: object) -> bool:
 
 
 def own_path(opts: Mapping[str, Any], path: Name) -> Name:
-    """Return ``path``, which names a file of this host, when a Salt command of this host gives it.
+    """Return the local file ``path``; raise KvmhaError if a remote caller has passed it.
 
     A daemon performs remote calls (``salt``, salt-api, another minion) as its own user, usually
-    root, so a remote caller could read and replace any file. ``opts`` is ``__opts__``,
-    where Salt notes the program that read its configuration. Raises KvmhaError for such a call.
+    root, so a remote caller could read and replace any file. ``opts`` is ``__opts__``, where Salt
+    notes the program that read its configuration.
     """
-    if path and not _is_asked_here(opts):
+    if path and not _is_local_call(opts):
         hint = f"use {salt_call()} on that host, or pass the file's content to an export as text="
         if opts.get("__role") == "master":
             hint = "use salt-run on the master"
@@ -146,13 +147,13 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
     return path
 
 
-def _is_asked_here(opts: Mapping[str, Any]) -> bool:
+def _is_local_call(opts: Mapping[str, Any]) -> bool:
     """Return True if the caller is salt-call or salt-run on this host, and not a daemon."""
     return str(opts.get("__cli", "")).endswith(("salt-call", "salt-run"))
 
 
 def user_errors(function: Callable[P, R]) -> Callable[P, R]:
-    """Make errors of the library reach the user as one message, without a traceback.
+    """Decorate an execution function to report kvmha's errors as one message, not a traceback.
 
     A returned plan gets the keys ``cost`` (seconds, and programs started) and ``allow`` (the
     disruption that the pillar allows). A function named ``apply`` or ``NOUN_apply`` honours test
@@ -172,7 +173,7 @@ def user_errors(function: Callable[P, R]) -> Callable[P, R]:
 def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Callable[P, R]:
     """Return ``run`` with the checks of ``user_errors``, except test mode.
 
-    ``salt`` has ``__opts__`` and ``__pillar__``; ``changes`` tells whether ``run`` applies a plan.
+    ``salt`` has ``__opts__`` and ``__pillar__``; ``changes`` is True if ``run`` applies a plan.
     """
     signature = inspect.signature(run)
     guarded = as_promised(salt)(run)
@@ -209,7 +210,7 @@ def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Cal
 
 
 def is_refusal(error: Exception) -> bool:
-    """Tell whether ``error``, of a function with ``user_errors``, holds until a person acts."""
+    """Return True if ``user_errors`` raised ``error`` for invalid input or a refusal."""
     return isinstance(error.__context__, (InvalidInput, Refused))
 
 
@@ -228,7 +229,7 @@ def _refuse_foreign(
     """
     for path in files_beside(spec, pillar):
         own_path(opts, path)
-    if _is_asked_here(opts):
+    if _is_local_call(opts):
         return None
     named = inline_secrets.names_of(pillar.get("kvmha"))
     if problems := tuple(inline_secrets.find_in(spec, named)):
@@ -239,12 +240,12 @@ def _refuse_foreign(
 def disruptive(
     act: str, *, hits: str = "cluster"
 ) -> Callable[[Callable[P, R]], Callable[..., Any]]:
-    """Return a decorator for a function that interrupts something, outside of any plan.
+    """Return a decorator that adds ``confirm`` and ``test`` to a disruptive function.
 
-    The function gets two more arguments. ``confirm`` must be the name of the target: the value
-    of the argument ``hits``, or the cluster's name in the minion's pillar. With ``test``, by
-    default the minion's test mode, nothing is done and the result has the key ``would``. ``act``
-    describes the effect for the user; ``{node}`` in it is the argument ``node``.
+    It is for functions that have no plan. ``confirm`` must be the name of the target: the value of
+    the argument ``hits``, or the cluster's name in the minion's pillar. With ``test``, by default
+    the minion's test mode, nothing is done and the result has the key ``would``. ``act`` describes
+    the effect for the user; ``{node}`` in it is the argument ``node``.
     """
 
     def decorate(function: Callable[P, R]) -> Callable[..., Any]:
@@ -268,7 +269,7 @@ def disruptive(
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:
-    """Raise Refused unless ``confirm`` has the names in ``name``: all that ``act`` hits."""
+    """Raise Refused unless ``confirm`` matches ``name``, the targets of the action ``act``."""
     if not confirms(str(confirm), name):
         needed = confirmation(name)
         hint = f"repeat the command with confirm={needed}; with test=True nothing is changed"
@@ -281,11 +282,11 @@ def is_test(opts: Mapping[str, Any], test: bool | None) -> bool:
 
 
 def _converging(function: Callable[P, R]) -> Callable[P, R]:
-    """Return ``apply`` so that it honours test mode and disrupts only by a plan that was shown.
+    """Wrap an ``apply`` function to honour test mode and refuse unapproved disruption.
 
-    In test mode the module's function ``plan`` (``NOUN_plan``) answers in its place. Without
+    In test mode the module's function ``plan`` (``NOUN_plan``) is called instead. Without
     ``expect``, the digest of a plan, and without ``allow`` a disruptive plan is refused: states
-    give one or the other. A function with ``confirm`` asks by itself.
+    give one or the other. A function with ``confirm`` checks that itself.
     """
     signature = inspect.signature(function)
 
@@ -319,10 +320,11 @@ def _change(function: Callable[..., R], args: tuple[Any, ...], kwargs: dict[str,
 def _with_arguments(
     function: Callable[..., Any], signature: inspect.Signature, **more: Any
 ) -> Callable[..., Any]:
-    """Show ``more`` arguments, and their defaults, to Salt: it refuses those it cannot see.
+    """Add the parameters ``more``, with their defaults, to the signature that Salt sees.
 
-    Salt 3006 sees no arguments that are keywords alone. Those of ``signature`` are shown as the
-    last ordinary ones, so that a new argument moves none of ``more``.
+    Salt refuses arguments that are not in the signature, and Salt 3006 does not see keyword-only
+    ones. These are therefore shown as the last positional ones, so that adding one does not shift
+    the position of ``more``.
     """
     added = [
         inspect.Parameter(name, inspect.Parameter.POSITIONAL_OR_KEYWORD, default=default)
@@ -341,13 +343,13 @@ def _with_arguments(
 
 
 def _globals(function: Callable[..., Any]) -> Mapping[str, Any]:
-    """Return the globals of its Salt module; those of a decorator are others."""
+    """Return the globals of the Salt module that defines ``function``, not its decorator's."""
     salt: Mapping[str, Any] = getattr(function, "module_globals", function.__globals__)
     return salt
 
 
 def cluster_name(salt: Mapping[str, Any]) -> str:
-    """Return the cluster's name, though the rest of the minion's pillar may have mistakes."""
+    """Return the cluster's name from the minion's pillar, without validating the rest."""
     document = salt.get("__pillar__", {}).get("kvmha") or {}
     name = (document.get("cluster") or {}).get("name")
     if not name:

@@ -35,11 +35,11 @@ def heard(
     nodes: Callable[[Mapping[str, Any]], Container[str]],
     on_message: Callable[[str], None],
 ) -> Iterator[None]:
-    """Call ``on_message``, in a thread, with each message that a node sends while the block runs.
+    """Pass the nodes' progress messages to ``on_message``, in a thread, while the block runs.
 
-    ``opts`` are the master's. ``nodes`` is given them and returns the ids of the minions to listen
-    to: others can send such messages, too, also in the name of a node, but not sign them. A bus
-    that cannot be heard is no failure: nothing depends on it.
+    ``opts`` are the master's. ``nodes(opts)`` returns the IDs of the minions to listen to. Other
+    minions can send such messages too, even in a node's name, but cannot sign them. Errors of the
+    event bus are ignored, since nothing depends on the messages.
     """
     from salt.utils.event import get_master_event  # noqa: PLC0415 - absent where there is no Salt
 
@@ -66,7 +66,7 @@ def heard(
 
 
 def is_own(event: Mapping[str, Any], is_signed: Callable[..., bool]) -> bool:
-    """Return True if the minion that ``event`` names has signed it."""
+    """Return True if ``event`` is signed by the minion that it claims to come from."""
     data = event.get("data")
     if not isinstance(data, Mapping):
         return False
@@ -74,5 +74,5 @@ def is_own(event: Mapping[str, Any], is_signed: Callable[..., bool]) -> bool:
 
 
 def format_event(event: Mapping[str, Any]) -> str:
-    """Return an event as a line; a node can send one with any content."""
+    """Return a progress event as one short, printable line; its content is untrusted."""
     return printable.line(f"{event['id']}: {event['data']['message']}")[:_LONGEST]

@@ -25,9 +25,9 @@ _LARGEST = 256 * MIB  # unpacked
 
 @immutable
 class Keys:
-    """Our own private key, and the public key of the other side.
+    """Our own private key and the peer's public key, to encrypt and sign data between the two.
 
-    ``former`` are files with private keys whose own data can still be opened.
+    ``former`` are files with earlier private keys, to decrypt data that they sealed for themselves.
     """
 
     own: Any
@@ -42,7 +42,7 @@ class Keys:
 
     @classmethod
     def of_master(cls, opts: Mapping[str, Any]) -> Keys:
-        """Return the keys for what the master with the options ``opts`` keeps for itself."""
+        """Return the keys with which the master encrypts data for itself; ``opts`` are its own."""
         own = _key(pki.private_key(opts))
         return cls(own, own.public_key(), pki.former_keys(opts))
 
@@ -51,7 +51,7 @@ class Keys:
         return Keys(self.own, _key(pki.accepted(opts, minion)))
 
     def seal(self, data: Any) -> str:
-        """Return ``data``, which JSON can hold, as a text that only the other side can open."""
+        """Encrypt JSON-serializable ``data`` for the peer, sign it, and return it as text."""
         from cryptography.fernet import Fernet  # noqa: PLC0415 - see ``_key``
 
         key, (oaep, *pss) = Fernet.generate_key(), _paddings()
@@ -60,7 +60,7 @@ class Keys:
         return (base64.b64encode(self.own.sign(body, *pss)) + b"." + body).decode()
 
     def unseal(self, text: str) -> Any:
-        """Return what the other side has sealed; raise KvmhaError for anything else."""
+        """Verify and decrypt ``text`` that the peer has sealed; raise KvmhaError if invalid."""
         from cryptography.exceptions import InvalidSignature  # noqa: PLC0415
         from cryptography.fernet import Fernet, InvalidToken  # noqa: PLC0415
 
@@ -77,11 +77,11 @@ class Keys:
             raise KvmhaError("the data is damaged, or was sealed with another Salt key") from None
 
     def seal_order(self, data: Any, seconds: float = 900) -> str:
-        """Seal ``data`` for use within ``seconds``: the job cache keeps it for anyone to replay."""
+        """Seal ``data`` to expire after ``seconds``, since the job cache allows a replay."""
         return self.seal({"order": data, "expires": time.time() + seconds})
 
     def unseal_order(self, text: str) -> Any:
-        """Return what ``seal_order`` has sealed; raise KvmhaError once it has expired."""
+        """Verify and decrypt ``text`` from ``seal_order``; raise KvmhaError if it has expired."""
         content = self.unseal(text)
         if time.time() > content.get("expires", 0):
             hint = "repeat the command on the master; check that the clocks agree"

@@ -17,9 +17,9 @@ State = Callable[P, dict[str, Any]]
 
 
 def user_errors(state: State[P]) -> State[P]:
-    """Make an error that a user can mend the comment of a failed state.
+    """Decorate a state so that an error which the user can fix becomes a failed result.
 
-    Salt shows any other one with all lines of code that led to it.
+    The error's text is the comment. For any other error, Salt shows a traceback.
     """
 
     @functools.wraps(state)
@@ -36,7 +36,7 @@ def user_errors(state: State[P]) -> State[P]:
 
 
 def begins_deployment(state: State[P]) -> State[P]:
-    """Add ``user_errors`` to the state that plans, and begin the deployment's history record."""
+    """Decorate the planning state: add ``user_errors``, and open the deployment's history entry."""
     guarded = user_errors(state)
 
     @functools.wraps(state)
@@ -55,7 +55,7 @@ def begins_deployment(state: State[P]) -> State[P]:
 
 
 def as_command(state: State[P]) -> State[P]:
-    """Add ``user_errors`` to a state that is a whole command on its ``vm``, and record it."""
+    """Decorate a state that acts on one ``vm``: add ``user_errors``, and log it in the history."""
     guarded = user_errors(state)
 
     @functools.wraps(state)
@@ -69,7 +69,10 @@ def as_command(state: State[P]) -> State[P]:
 
 
 def _salt_globals(state: State[P]) -> dict[str, Any]:
-    """Salt injects the variables of a call into the file of its outermost decorator: this one."""
+    """Return the globals of ``state``, together with Salt's variables for the current call.
+
+    Salt injects those into the module of the outermost decorator, which is this one.
+    """
     return {**globals(), **state.__globals__}
 
 
@@ -80,7 +83,7 @@ def end_record(name: str, results: Mapping[str, Mapping[str, Any]]) -> dict[str,
 
 
 def when_due(state: State[P]) -> State[P]:
-    """Add ``user_errors`` to a state of the orchestration, and skip it if it is not due."""
+    """Decorate an orchestration state: add ``user_errors``, and skip it if no work is planned."""
     guarded = user_errors(state)
 
     @functools.wraps(state)
@@ -105,7 +108,7 @@ def converged(
     allow: str,
     **options: Any,
 ) -> dict[str, Any]:
-    """Run the body of a node's state with the execution functions ``plan`` and ``apply``.
+    """Implement a node's state by calling the execution functions named ``plan`` and ``apply``.
 
     ``salt`` and ``opts`` are ``__salt__`` and ``__opts__``; ``arguments`` and ``options`` go to
     both functions. See ``kvmha.core.converge`` for the result.
@@ -120,7 +123,7 @@ def converged(
 
 
 def own_function(salt: Mapping[str, Callable[..., Any]], name: str) -> Callable[..., Any]:
-    """Return kvmha's function ``name``; KvmhaError where somebody else's module has its place.
+    """Return kvmha's execution function ``name``; raise KvmhaError if another module hides it.
 
     Salt gives a minion one file of each name, from the first of ``file_roots`` that has it.
     """

@@ -1,4 +1,4 @@
-"""The one interface through which the master reaches nodes and clock, and Salt behind it."""
+"""The master's interface to the minions and the clock, and its implementation with Salt."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ _READ_PILLAR = (".node_plan.survey", "state.sls")
 
 
 class World(Protocol):
-    """All that a job knows of nodes and time. Tests put a simulated cluster here."""
+    """A job's only access to minions and time. Tests replace it with a simulated cluster."""
 
     def start(
         self, minions: list[str], function: str, kwargs: dict[str, Any], tell: Callable[[str], None]
     ) -> AbstractContextManager[SaltJob]:
-        """Publish ``function``. ``tell`` gets the progress lines of ``minions``."""
+        """Publish a Salt job for ``function``; ``tell`` receives the minions' progress lines."""
 
     def sync(self, minions: list[str], seconds: int) -> None:
         """Have ``minions`` fetch kvmha's modules."""
@@ -32,10 +32,10 @@ class World(Protocol):
         """Return the seconds since the epoch."""
 
     def clock(self) -> float:
-        """Return seconds that only grow, for deadlines."""
+        """Return the seconds of a monotonic clock, for timeouts."""
 
     def pause(self, seconds: float) -> None:
-        """Let ``seconds`` pass."""
+        """Sleep for ``seconds``."""
 
 
 @immutable
