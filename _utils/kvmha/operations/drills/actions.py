@@ -1,4 +1,4 @@
-"""What a step does, once nodes and VMs are known by name, and what that makes of the cluster."""
+"""Drill steps resolved to concrete nodes and VMs, and their predicted effect on the cluster."""
 
 from __future__ import annotations
 
@@ -20,18 +20,19 @@ CUTS, LOST, MAYBE, NOTHING = "cuts", "lost", "maybe lost", "nothing"
 
 # The node loses disks that the others still reach, so the VMs that need them have to leave it.
 STORAGE_LOSS = ("san_loss", "san_hang", "vm_disk_loss")
-# Of faults and of the daemons that are killed: is the node lost, and has to be fenced?
+# Faults and killed daemons after which the node is certainly, or possibly, lost and fenced.
 _LOST = ("freeze", "power_off", "crash", "kill corosync", "kill dlm_controld")
 _MAYBE = (*STORAGE_LOSS, "kill pacemakerd", "kill sbd")
-# After these a VM may be elsewhere, or was away, though no node is lost.
+# Faults that move or restart a VM without the loss of a node.
 _MOVING = ("kill_guest", "migrate")
 
 
 @immutable
 class Action:
-    """A fault on ``node`` with all it is told, by names; without a node, on all of them.
+    """A fault to inject on ``node``, or on all nodes if that is empty, with resolved arguments.
 
-    ``answered``: the node said it is made. ``wait`` is the step's, in seconds; 0: none.
+    ``answered`` is True if the node confirmed the injection. ``wait`` is the step's configured wait
+    in seconds, or 0 for the default.
     """
 
     fault: str
@@ -43,12 +44,12 @@ class Action:
 
     @property
     def label(self) -> str:
-        """The fault, with the daemon that it kills."""
+        """The fault's name; for ``kill`` with the daemon, such as ``kill corosync``."""
         return f"kill {self.arguments.get('daemon')}" if self.fault == "kill" else self.fault
 
     @property
     def effect(self) -> str:
-        """What it does to the node: cuts, lost, maybe lost or nothing."""
+        """The fault's effect on the node: CUTS (links are cut), LOST, MAYBE (lost) or NOTHING."""
         if self.cuts:
             return CUTS
         if self.label in _LOST or not self.answered:
@@ -57,18 +58,18 @@ class Action:
 
     @property
     def moves(self) -> bool:
-        """Tell whether VMs may be elsewhere afterwards."""
+        """True if the fault may move or restart VMs."""
         return self.effect != NOTHING or self.label in _MOVING
 
     def text(self) -> str:
-        """Return it as words: ``cut on ha-host1 (peers ha-host3)``."""
+        """Return a description such as ``cut on ha-host1 (peers ha-host3)``."""
         arguments = ", ".join(f"{key} {_text(value)}" for key, value in self.arguments.items())
         return f"{self.fault} on {self.node or 'all nodes'}{f' ({arguments})' if arguments else ''}"
 
 
 @immutable
 class Standing:
-    """What is in force: cuts, nodes that are lost, and how the nodes stood before."""
+    """The active faults (cut links and lost nodes), and the membership before them."""
 
     cuts: tuple[Cut, ...] = ()
     lost: tuple[str, ...] = ()
@@ -76,9 +77,9 @@ class Standing:
 
 
 def resolve(step: DrillStep, spec: ClusterSpec, snapshot: Snapshot) -> Action:
-    """Return what ``step`` does in the cluster as ``snapshot`` shows it.
+    """Return the action for ``step``, with its node and VM selectors resolved by ``snapshot``.
 
-    Raises KvmhaError where its node cannot be told: nobody is DC, the VM runs nowhere.
+    Raises KvmhaError if a selector matches nothing, for example if there is no DC.
     """
     node = "" if step.fault in EVERYWHERE else node_of(step.node, spec, snapshot)
     peers = tuple(node_of(peer, spec, snapshot) for peer in step.peers)
@@ -94,7 +95,7 @@ def resolve(step: DrillStep, spec: ClusterSpec, snapshot: Snapshot) -> Action:
 
 
 def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:
-    """Return the name of the node that ``text`` says (see ``model.drills.selector``)."""
+    """Return the name of the node that the selector ``text`` matches: see ``model.drills``."""
     selection, names = selector(text), [node.name for node in spec.nodes]
     if selection.kind == "dc":
         match = next((part.dc for part in snapshot.partitions if part.quorate and part.dc), "")
@@ -115,7 +116,7 @@ def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:
 
 
 def vm_of(text: str, spec: ClusterSpec) -> str:
-    """Return the VM that ``text`` says: its name or its place.
+    """Return the name of the VM that ``text`` selects, by name or by position (from 1).
 
     ``migrating`` is the first VM that migrates live, ``block`` the first with a block device.
     """
@@ -134,7 +135,7 @@ def vm_of(text: str, spec: ClusterSpec) -> str:
 def following(
     rules: Rules, standing: Standing, action: Action
 ) -> tuple[Standing, tuple[Outcome, ...]]:
-    """Return what is in force after ``action``, and all outcomes that the rules allow."""
+    """Return the active faults after ``action``, and all outcomes that the quorum rules allow."""
     if action.effect == CUTS:
         standing = replace(standing, cuts=tuple(dict.fromkeys((*standing.cuts, *action.cuts))))
         return standing, outcomes(rules, standing)
@@ -148,13 +149,13 @@ def following(
 
 
 def outcomes(rules: Rules, standing: Standing) -> tuple[Outcome, ...]:
-    """Return how the cluster may stand while ``standing`` is in force."""
+    """Return the possible partitions and fenced nodes while the faults ``standing`` are active."""
     alive = tuple(name for name in rules.votes if name not in standing.lost)
     return quorum.predict(rules, Graph(alive, standing.cuts), standing.before)
 
 
 def _cuts(step: DrillStep, node: str, peers: tuple[str, ...], spec: ClusterSpec) -> tuple[Cut, ...]:
-    """Return the pairs that cannot talk any more; none where a link is left to them."""
+    """Return the pairs of nodes that ``step`` disconnects; none if they keep another link."""
     names = [member.name for member in spec.nodes]
     if step.fault == NETWORK_LOSS:
         return tuple(permutations(names, 2))

@@ -1,4 +1,4 @@
-"""What a drill acts on: a cluster, or a simulation of one."""
+"""The interface through which a drill acts on a real or simulated cluster."""
 
 from __future__ import annotations
 
@@ -13,57 +13,57 @@ NO_ANSWER = "no response"  # reported for a node that is silent
 
 
 class NoAnswer(KvmhaError):
-    """The node that was to make a fault is silent."""
+    """The node on which a fault was to be injected does not respond."""
 
     def __init__(self) -> None:
         super().__init__(NO_ANSWER)
 
 
 class Backend(Protocol):
-    """The cluster that a drill acts on. Mappings are the nodes that failed: node -> why."""
+    """A drill's operations on a cluster. A returned mapping lists failures: node -> reason."""
 
     def observe(self, *, disks_hang: bool = False) -> Snapshot:
-        """Return a new snapshot; while the shared ``disks_hang``, no node touches them."""
+        """Return a new snapshot; with ``disks_hang``, the nodes do not read the shared disks."""
 
     def arm(self, seconds: float) -> Mapping[str, str]:
         """Set the dead-man timer of every node to ``seconds`` from now."""
 
     def inject(self, node: str, fault: str, arguments: Mapping[str, Any], *, may_end: bool) -> str:
-        """Make a fault; return why that failed, empty when it is in force.
+        """Inject ``fault`` on ``node``; return an error message, or "" on success.
 
-        Raises NoAnswer where ``node`` is silent: the fault may be in force. ``may_end`` says that
-        the fault can end the node before it answers.
+        Raises NoAnswer if the node does not respond; the fault may then be active. ``may_end``
+        means that the fault can take the node down before it responds.
         """
 
     def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
-        """Make a fault on all nodes at once; a node that takes longer than ``seconds`` failed."""
+        """Inject ``fault`` on all nodes at once; a node fails if it takes over ``seconds``."""
 
     def heal(self) -> Mapping[str, str]:
-        """Take all faults of all nodes away."""
+        """Remove all faults from all nodes."""
 
     def in_force(self) -> Sequence[str]:
-        """Return the faults that are still in force, as words."""
+        """Return a description of each fault that is still active."""
 
     def stop_all(self, seconds: float) -> str:
-        """Have Pacemaker stop all resources, for ``seconds`` at most; return why it did not."""
+        """Stop all resources for up to ``seconds``; return an error message or ""."""
 
     def fencing_off(self, seconds: float) -> str:
-        """Have nobody fenced, for ``seconds`` at most; return why that failed."""
+        """Disable fencing for up to ``seconds``; return an error message or ""."""
 
     def resume(self) -> str:
-        """Switch fencing on again, then let resources start."""
+        """Enable fencing again, then let resources start; return an error message or ""."""
 
     def forget(self, resources: Sequence[str]) -> str:
-        """Have Pacemaker forget the failures of ``resources``; return why that failed."""
+        """Clean up the failures of ``resources`` in Pacemaker; return an error message or ""."""
 
     def clock(self) -> float:
-        """Return seconds that never go back."""
+        """Return the seconds of a monotonic clock."""
 
     def pause(self, seconds: float) -> None:
-        """Wait."""
+        """Sleep for ``seconds``."""
 
     def say(self, text: str) -> None:
-        """Tell whoever watches."""
+        """Show a progress line to the user."""
 
     def keep(self, record: DrillRecord) -> None:
-        """Keep what is known so far; a record without an end is ``interrupted``."""
+        """Save the drill's record so far; an unfinished one has the verdict ``interrupted``."""

@@ -1,8 +1,8 @@
-"""A drill from its first snapshot to the proof that all is healed; the backend is handed in.
+"""The drill engine: it injects faults through a backend, checks the cluster, and heals it.
 
-One loop takes a snapshot every few seconds, checks it against the invariants, and asks whether the
-cluster stands as predicted. Whatever ends the drill (its end, a broken invariant, an error, a
-signal), healing follows; and should this process vanish, the nodes' dead-man timers heal.
+One loop takes a snapshot every few seconds, checks it against the invariants, and compares it with
+the predicted outcomes. Healing (removing all faults) follows however the drill ends: normally, or
+by a broken invariant, an error or a signal. If this process dies, the nodes' dead-man timers heal.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from kvmha.operations.drills.record import BROKEN, NOT_PREDICTED, Absence, Drill
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.quorum import Outcome
 
-_RESERVE = 60.0  # seconds beyond what is ahead, after which dead-man timers heal
+_RESERVE = 60.0  # seconds added to a step's timeout before the dead-man timers heal
 _REMINDER = 30.0  # seconds between two lines about what a step still waits for
 
 
@@ -32,7 +32,7 @@ class _InvariantBroken(Exception):
 
 
 class Run:
-    """One run of a drill. ``run`` returns its record; it heals whatever happens."""
+    """One run of a drill. ``run`` returns its record, and always removes the faults at the end."""
 
     def __init__(self, setting: Setting, backend: Backend, record: DrillRecord) -> None:
         self.setting = setting
@@ -46,10 +46,10 @@ class Run:
         self._began = backend.clock()
 
     def run(self) -> DrillRecord:
-        """Run all steps, heal, and return the record; raise only what is a bug of ours.
+        """Run all steps, remove the faults, and return the record. Raises only for a bug in kvmha.
 
         A broken invariant, an error of the backend and a signal (KeyboardInterrupt) end the steps
-        and are told in the record.
+        and are reported in the record.
         """
         self.record = replace(self.record, verdict="interrupted", invariants=invariants.NAMES)
         try:
@@ -89,7 +89,7 @@ class Run:
         self._fail_if(self.backend.fencing_off(limits.step + _RESERVE))
 
     def _arm(self, seconds: float) -> None:
-        """Set the dead-man timers to what is ahead, with a reserve."""
+        """Set the nodes' dead-man timers to ``seconds`` plus a reserve."""
         problems = self.backend.arm(seconds + _RESERVE)
         lost = {*self.standing.lost, *self._silent_nodes()}
         failures = [f"{node}: {why}" for node, why in problems.items() if node not in lost]
@@ -129,7 +129,7 @@ class Run:
             limit += _RESERVE if step.leave else 0.0
             remaining = self._watch(missing, limit, lambda: bool(expected.failures))
             verdict = expected.verdict(remaining, self.snapshots[-1])
-            self._settle_down(expected.down)
+            self._update_baseline(expected.down)
         finally:
             if self.record.breaches:
                 verdict = BROKEN, tuple(breach.evidence for breach in self.record.breaches)
@@ -139,7 +139,7 @@ class Run:
     def _apply(
         self, step: DrillStep, action: Action | None
     ) -> tuple[Action | None, tuple[Outcome, ...]]:
-        """Do what the step says; return that as it turned out, and what may follow."""
+        """Inject or heal the step's faults; return the actual action and predicted outcomes."""
         rules = self.setting.rules
         if action:
             action = self._inject(action)
@@ -155,9 +155,10 @@ class Run:
         return action, actions.outcomes(rules, self.standing)
 
     def _inject(self, action: Action) -> Action:
-        """Make the fault; raise KvmhaError when that failed.
+        """Inject the fault of ``action``; raise KvmhaError if that fails.
 
-        A node that may end by it can do so before it has answered: then it has to have ended.
+        If the fault can take the node down, a missing response is accepted, and the node is then
+        expected to be lost.
         """
         if action.fault in EVERYWHERE:
             self._inject_everywhere(action.fault)
@@ -173,7 +174,7 @@ class Run:
         return action
 
     def _inject_everywhere(self, fault: str) -> None:
-        """Make ``fault`` on all nodes; raise KvmhaError, which heals all, if one is late.
+        """Inject ``fault`` on all nodes; if one is late, raise KvmhaError, which ends the drill.
 
         A node that still reaches the disks could have others fenced after the storage timeout.
         """
@@ -186,8 +187,8 @@ class Run:
                 hint="the fault is undone; run the drill again when all nodes respond promptly",
             )
 
-    def _settle_down(self, down: set[str]) -> None:
-        """Forget what went with nodes that started anew; what stands now is the new before."""
+    def _update_baseline(self, down: set[str]) -> None:
+        """Drop the faults of rebooted nodes, and make the last snapshot the new baseline."""
         snapshot = self.snapshots[-1]
         back = {name for name in down if snapshot.node(name).answered}
         self.standing = Standing(
@@ -205,7 +206,7 @@ class Run:
     def _watch(
         self, missing: Callable[[], str], limit: float, has_failed: Callable[[], bool] = bool
     ) -> str:
-        """Observe until nothing is ``missing`` or ``limit`` seconds are over; return what still is.
+        """Poll until ``missing`` returns "" or ``limit`` seconds pass; return its last result.
 
         It also ends once the step ``has_failed``. Raises _InvariantBroken at the first snapshot
         that breaks an invariant.
@@ -227,7 +228,7 @@ class Run:
             raise _InvariantBroken
 
     def _observe(self) -> bool:
-        """Take a snapshot; tell whether it breaks an invariant."""
+        """Take and record a snapshot; return True if it breaks an invariant."""
         # Each look at a disk that hangs leaves a process behind, and these faults may last long.
         disks_hang = any(action.fault in EVERYWHERE for action in self._faults)
         snapshot = self.backend.observe(disks_hang=disks_hang)
@@ -250,7 +251,7 @@ class Run:
     def _last_snapshot(self) -> Snapshot:
         if not self.snapshots:
             self._require_invariants()
-            self._settle_down(set())
+            self._update_baseline(set())
         return self.snapshots[-1]
 
     def _silent_nodes(self) -> set[str]:
@@ -260,7 +261,7 @@ class Run:
     # --- the end ---------------------------------------------------------------------------
 
     def _heal(self) -> None:
-        """Heal, and observe until all is whole again; report what is not."""
+        """Remove all faults, wait for the cluster to recover, and record the final verdict."""
         self.backend.say("healing")
         try:
             problems = self._heal_despite_signal()
@@ -287,7 +288,7 @@ class Run:
         self.backend.say(f"{verdict}; {'NOT healed' if problems else 'healed'}")
 
     def _heal_despite_signal(self) -> list[str]:
-        """Heal, and begin again when the first signal comes just then: there is but one."""
+        """Heal the nodes, and start over if a signal interrupts that; only the first one can."""
         try:
             return self._heal_nodes()
         except KeyboardInterrupt:
@@ -312,11 +313,11 @@ class Run:
             ],
             limits.heal,
         )
-        # A node that did not answer at first is no problem any more when all is whole.
+        # Once the cluster has recovered, a node that did not respond at first is no problem.
         return [*problems, *refused, *missing] if missing else [*refused, *self._forget_failures()]
 
     def _forget_failures(self) -> list[str]:
-        """Have Pacemaker forget what failed by the drill: before it nothing had."""
+        """Clean up all failed actions in Pacemaker; there were none before the drill."""
         failed = self.snapshots[-1].failed
         if not failed:
             return []
@@ -325,9 +326,10 @@ class Run:
         return [f"cannot clean up failed actions: {why}"] if why else []
 
     def _wait_for(self, missing: Callable[[], list[str]], limit: float) -> list[str]:
-        """Observe until nothing is missing, or ``limit`` seconds are over; what breaks is noted.
+        """Poll until ``missing`` returns nothing or ``limit`` seconds pass; return its last result.
 
-        What is missing is reported when it changes: somebody may be able to help.
+        Broken invariants are recorded, but do not end the wait. The result is printed whenever it
+        changes, since the user may be able to help.
         """
         began, reported = self.backend.clock(), [""]
         while True:
@@ -341,7 +343,7 @@ class Run:
             self.backend.pause(self.setting.timing.interval)
 
     def _absences(self) -> tuple[Absence, ...]:
-        """Return who was away for how long; with everything stopped on purpose, nobody."""
+        """Return the downtime of each VM and address; none if the drill stopped all resources."""
         if not self.setting.fencing:
             return ()
         names = (*self.setting.terms.vms, *self.setting.terms.addresses)

@@ -1,4 +1,4 @@
-"""What a step waits for: the cluster as it was predicted, its VMs where they belong."""
+"""The checks after a drill step: the predicted membership, and VMs on the expected hosts."""
 
 from __future__ import annotations
 
@@ -33,12 +33,12 @@ from kvmha.stack.corosync.quorum import Outcome
 Verdict = tuple[str, tuple[str, ...]]
 
 # The aspects that show that nothing runs; others fail once storage is gone, as they should.
-_TELLING = (Aspect.HYPERVISOR, Aspect.QEMU, Aspect.HOST, Aspect.STORAGE)
+_SHOW_ACTIVITY = (Aspect.HYPERVISOR, Aspect.QEMU, Aspect.HOST, Aspect.STORAGE)
 
 
 @immutable
 class Setting:
-    """A drill and the cluster it is run on, with what follows from both."""
+    """A drill and its cluster, with the derived invariant limits, quorum rules and timeouts."""
 
     spec: ClusterSpec
     drill: Drill
@@ -65,16 +65,16 @@ class Setting:
 
     @property
     def fencing(self) -> bool:
-        """Tell whether nodes are fenced while it lasts; else nothing runs."""
+        """True if fencing stays enabled during the drill; otherwise all resources are stopped."""
         return self.drill.fencing == "on"
 
 
 class Expectations:
-    """The outcomes of one step, compared with one snapshot after the other.
+    """Compares successive snapshots with the predicted ``outcomes`` of one drill step.
 
     ``places`` are the hosts of the VMs before the step, ``healed`` the faults that it removes.
-    ``earlier`` are the snapshots of the previous step.
-    ``failures`` are what has happened and must not have: no waiting can make up for them.
+    ``earlier`` are the snapshots of the previous step. ``failures`` are forbidden events that have
+    happened, and that waiting cannot undo.
     """
 
     def __init__(
@@ -99,11 +99,10 @@ class Expectations:
         self._failovers: list[str] = []
 
     def missing(self, snapshots: Sequence[Snapshot], elapsed: float) -> str:
-        """Return what keeps the cluster from standing as predicted; empty when it does.
+        """Return how the cluster still differs from the prediction; empty if it matches.
 
-        ``snapshots`` begin with the one before the step, ``elapsed`` are the seconds since it.
-        What follows of a fault needs time to show; then the cluster has to stand in some
-        snapshots in a row.
+        ``snapshots`` begin with the one before the step, and ``elapsed`` is the seconds since then.
+        A fault first gets time to take effect. Then several snapshots in a row must match.
         """
         limits, snapshot = self._setting.timing, snapshots[-1]
         self.down = down_in(snapshots, self._setting.names)
@@ -113,7 +112,7 @@ class Expectations:
         if elapsed < limits.patience(self._action, self._healed):
             return "the fault has not had time to take effect"
         self.observations += 1
-        # Without a fault nobody is to be fenced; who was away may well have come back.
+        # A step without a fault fences no node, and nodes that were down may have returned.
         down = self.down if self._action else None
         matches = matching(self.outcomes, snapshot, down)
         self.matched += bool(matches)
@@ -131,12 +130,12 @@ class Expectations:
         return "; ".join(problems) or f"stable for {self.streak} of {required} checks"
 
     def verdict(self, missing: str, snapshot: Snapshot) -> Verdict:
-        """Return the verdict and why, when the wait ended with ``missing``.
+        """Return the step's verdict and its reasons; ``missing`` is the last difference found.
 
-        Nodes that were fenced are waited for; that they stay off is no fault of the cluster's.
-        A membership that is not transitive may never come to rest: then it suffices that an
-        outcome was seen, or that corosync was between outcomes for most of the time, and that
-        nothing but the membership is amiss.
+        Fenced nodes are waited for, but the step passes if they stay off. After a partial cut (A
+        sees B, B sees C, but A not C), the membership may never settle. The step then passes if
+        only the membership is wrong, and either a predicted outcome was seen or corosync was
+        re-forming for most of the time.
         """
         if self.failures:
             return NOT_PREDICTED, tuple(self.failures)
@@ -160,19 +159,19 @@ class Expectations:
         return self._action.fault if self._action else ""
 
     def _not_back(self, snapshot: Snapshot) -> list[str]:
-        """Return the nodes that ended and should start anew; one without power does not."""
+        """Return the nodes that went down and have yet to reboot; none after ``power_off``."""
         if self._fault in ("", "power_off"):
             return []
         return [name for name in sorted(self.down) if not snapshot.node(name).answered]
 
     def _spared(self) -> str:
-        """Return what a hanging array has left alone, once ``_disruptions`` found nothing."""
+        """Return a note that an array fault disrupted nothing; assumes no ``_disruptions``."""
         if self._fault in ARRAY_FAULTS and self._setting.fencing:
             return "no node was fenced, and no VM was stopped or moved"
         return ""
 
     def _disruptions(self, snapshots: Sequence[Snapshot]) -> Iterator[str]:
-        """Yield what a harmless fault, its healing or a live migration has interrupted."""
+        """Yield each disruption caused by a harmless fault, its healing or a live migration."""
         action, snapshot, vms = self._action, snapshots[-1], self._setting.spec.vms
         if action and action.fault == "migrate":
             vm = next(vm for vm in vms if vm.name == action.arguments["vm"])
@@ -195,7 +194,7 @@ class Expectations:
                     yield f"{vm.name} moved from {host} to {other}"
 
     def _overdue(self, snapshots: Sequence[Snapshot]) -> list[str]:
-        """Return what is left of a recovery in a snapshot that began after its deadline."""
+        """Return the recovery problems that remain in a snapshot taken after their deadline."""
         action = self._action
         if self._setting.fencing and any(fault.fault == NETWORK_LOSS for fault in self._healed):
             return self._after_network_loss(snapshots)
@@ -266,7 +265,7 @@ class Expectations:
         return [f"no VM of {node} has run on another host"]
 
     def _expected_vms(self, snapshot: Snapshot) -> list[str]:
-        """Return the VMs that must run: all but those pinned to a host that the drill has hit."""
+        """Return the VMs that must run: all except those pinned to a host hit by the drill."""
         hit = {node.name for node in snapshot.nodes if not node.is_quorate}
         if self._action:
             hit |= self.down | ({self._action.node} if self._fault in STORAGE_LOSS else set())
@@ -274,11 +273,11 @@ class Expectations:
         return [vm for vm in self._setting.terms.vms if pins.get(vm) not in hit]
 
     def _vm_problems(self, snapshots: Sequence[Snapshot]) -> list[str]:
-        """Return in sentences which VMs are not where they should be, or do not go on."""
+        """Return a message for each VM that is not on its expected host, or not making progress."""
         action, snapshot, terms = self._action, snapshots[-1], self._setting.terms
         if self._fault in ARRAY_FAULTS:  # they wait for their disks, and so may libvirt
             return [f"{vm} has no process" for vm in terms.vms if not guests.copies(snapshot, vm)]
-        if self._fault == NETWORK_LOSS:  # they are judged when it returns
+        if self._fault == NETWORK_LOSS:  # the VMs are checked when the network returns
             return []
         problems = place_problems(snapshot, self._expected_vms(snapshot))
         if action is None:
@@ -299,7 +298,7 @@ class Expectations:
         return [*problems, *self._waited_for_host(action, snapshots)]
 
     def _storage_problems(self, snapshots: Sequence[Snapshot]) -> list[str]:
-        """Return in sentences where a filesystem does not respond, or is no longer mounted."""
+        """Return a message for each filesystem that hangs on a node, or was unmounted there."""
         if self._fault in (*ARRAY_FAULTS, NETWORK_LOSS):
             return []
         sick = self._action.node if self._action and self._fault in STORAGE_LOSS else ""
@@ -315,7 +314,7 @@ class Expectations:
 
 
 def affected(spec: ClusterSpec, action: Action, places: Mapping[str, str]) -> list[str]:
-    """Return the VMs that must leave the node of ``action``; if one disk is lost, its users."""
+    """Return the VMs that must leave the action's node; for one lost disk, only its users."""
     vms = [vm for vm, host in places.items() if host == action.node and vm not in spec.pins]
     if action.fault != "vm_disk_loss":
         return vms
@@ -324,7 +323,7 @@ def affected(spec: ClusterSpec, action: Action, places: Mapping[str, str]) -> li
 
 
 def not_joined(setting: Setting, snapshot: Snapshot) -> list[str]:
-    """Return in sentences which nodes are not together; empty when all are."""
+    """Return a message for each node that is not a full member of one quorate cluster."""
     problems = [f"{node.name} does not respond" for node in snapshot.nodes if not node.answered]
     everybody = tuple(sorted(setting.names))
     for node in (node for node in snapshot.nodes if node.answered):
@@ -345,7 +344,7 @@ def not_joined(setting: Setting, snapshot: Snapshot) -> list[str]:
 
 
 def not_whole(setting: Setting, snapshot: Snapshot) -> list[str]:
-    """Return in sentences what keeps the cluster from being whole; empty when it is."""
+    """Return the problems of membership, storage and VMs; empty if the cluster has recovered."""
     problems = [*not_joined(setting, snapshot), *storage_problems(snapshot)]
     for vm in setting.terms.vms:
         hosts = guests.copies(snapshot, vm)
@@ -357,10 +356,10 @@ def not_whole(setting: Setting, snapshot: Snapshot) -> list[str]:
 
 
 def still_running(setting: Setting, snapshot: Snapshot) -> str:
-    """Return what still runs or is mounted somewhere; empty when nothing is.
+    """Return a message that lists the VMs, addresses and storage still active; empty if none.
 
-    While nobody is fenced no storage may be in use: nothing would keep two hosts apart on it. So
-    what could not be seen counts as running.
+    With fencing disabled no storage may be in use, since nothing would stop two hosts from writing
+    to it. A node that cannot be checked therefore counts as active.
     """
     mounts = {filesystem.mount for filesystem in setting.spec.storage.filesystems}
     problems = []
@@ -368,7 +367,7 @@ def still_running(setting: Setting, snapshot: Snapshot) -> str:
         if not node.answered:
             problems.append(f"{node.name} does not respond")
             continue
-        if why := node.unknown(*_TELLING):
+        if why := node.unknown(*_SHOW_ACTIVITY):
             problems.append(f"{node.name}: {why}")
             continue
         host, lockspaces = node.require(Host), node.require(Storage).lockspaces
@@ -381,14 +380,14 @@ def still_running(setting: Setting, snapshot: Snapshot) -> str:
 
 
 def where(setting: Setting, snapshot: Snapshot) -> dict[str, str]:
-    """Return each VM and address that is somewhere, with its node, or all of them: a mistake."""
+    """Return VM or address -> its node, for the active ones; several nodes are joined by "and"."""
     hosts = {vm: guests.running(snapshot, vm) for vm in setting.terms.vms}
     holders = {address: snapshot.holders(address) for address in setting.terms.addresses}
     return {name: BOTH.join(nodes) for name, nodes in {**hosts, **holders}.items() if nodes}
 
 
 def step_text(step: DrillStep) -> str:
-    """Return what a step without a fault does."""
+    """Return the description of a step that injects no fault."""
     if step.heal:
         return "remove all faults"
     return "wait for the nodes to heal themselves" if step.leave else "observe only"

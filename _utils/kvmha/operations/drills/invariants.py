@@ -1,9 +1,9 @@
-"""What must hold in every snapshot, whatever fault is in force; pure over successive ones.
+"""The safety invariants of a drill, which must hold under any fault. No I/O.
 
-A snapshot is no moment: nodes answer one after the other, within a second or two, and what moves in
-between is seen twice or not at all. So what needs two nodes to be seen (two with quorum, a VM on
-two hosts) counts when the same pair shows it in two successive snapshots. What one node tells of
-itself counts at once.
+A snapshot is not atomic: nodes respond within a second or two of each other, so a resource that
+moves meanwhile is seen twice or not at all. A violation that involves two nodes (both have quorum,
+or run the same VM) therefore counts only if the same pair shows it in two successive snapshots. A
+violation that one node reports about itself counts at once.
 """
 
 from __future__ import annotations
@@ -38,19 +38,19 @@ _QUORUM, _GRACE, _VM, _ADDRESS, _DISK, _OUTPUT = NAMES
 _Broken = tuple[str, tuple[str, ...], str]
 
 # Seconds that written pages may wait for the disk: vm.dirty_expire_centisecs (30 s) and
-# dirty_writeback_centisecs (5 s) of Linux. A host that dies takes with it what is younger.
+# dirty_writeback_centisecs (5 s) of Linux. A host that dies loses newer data.
 _UNWRITTEN = 35.0
 
 
 @immutable
 class Terms:
-    """What is watched, and how long what is allowed; seconds.
+    """The objects that the invariants check, and their time limits in seconds.
 
-    ``shared`` are disks by name with the VMs that write them. ``persistent`` are the VMs whose
-    count lives on a shared disk, so that it outlives them. ``grace`` is from the loss of quorum
-    until everything must be stopped, ``fencing`` until a lost node must be off; 0: never.
-    ``both`` is two_node: both have quorum until one has fenced the other (votequorum(5)).
-    ``migrations`` are the VMs that migrate live, with the time that a migration may take.
+    ``shared`` maps each disk to the VMs that write to it. ``persistent`` are the VMs with a serial
+    heartbeat, whose log is on shared storage and survives them. ``grace`` is the time from the loss
+    of quorum until all resources must be stopped, and ``fencing`` until a lost node must be off; 0
+    means no limit. ``both`` is two_node: both nodes have quorum until one has fenced the other
+    (votequorum(5)). ``migrations`` maps VMs that migrate live to the time that this may take.
     """
 
     vms: tuple[str, ...] = ()
@@ -65,7 +65,7 @@ class Terms:
 
 
 def terms_of(spec: ClusterSpec, *, fencing: bool = True) -> Terms:
-    """Return what is watched in the cluster of ``spec``."""
+    """Return the objects and time limits that the invariants check in the cluster ``spec``."""
     rules: Rules = rules_of(spec, fencing=fencing)
     derived = timeouts.derive(spec)
     detection = (derived.token + derived.consensus).total_seconds()
@@ -96,11 +96,11 @@ def _migration(spec: ClusterSpec, vm: Vm) -> float:
     return (source + (vm.migrate_from_timeout or vm.start_timeout)).total_seconds() + _OBSERVATION
 
 
-_OBSERVATION = 30.0  # what observing and Pacemaker's own thinking may take on a busy host
+_OBSERVATION = 30.0  # seconds that polling and Pacemaker's scheduler may take on a busy host
 
 
 def breaches(terms: Terms, snapshots: Sequence[Snapshot], began: float = 0.0) -> tuple[Breach, ...]:
-    """Return what the last of ``snapshots`` breaks; times count from ``began``."""
+    """Return the invariants that the last of ``snapshots`` violates; times count from ``began``."""
     if not snapshots:
         return ()
     at = snapshots[-1].time - began
@@ -166,14 +166,14 @@ def _without_quorum(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Br
 
 
 def _is_lost(node: ObservedNode) -> bool:
-    """A corosync that hangs cannot be asked, so an unknown quorum counts as lost."""
+    """Return True if ``node`` responds without quorum; a hung corosync counts as no quorum."""
     return node.answered and not node.is_quorate
 
 
 def _forbidden(
     terms: Terms, node: ObservedNode, first: ObservedNode, spent: float
 ) -> Iterator[str]:
-    """Yield what ``node`` runs and must not, ``spent`` seconds after it lost quorum.
+    """Yield the resources that ``node`` must not be running ``spent`` seconds after losing quorum.
 
     Sources: Pacemaker Explained, "no-quorum-policy": stop and demote stop what has no role;
     freeze starts nothing, and keeps what runs; suicide and fence reset the node; ignore allows
@@ -202,7 +202,7 @@ def _runs(terms: Terms, node: ObservedNode) -> set[str]:
 
 
 def _since(snapshots: Sequence[Snapshot], held: Sequence[bool]) -> float:
-    """Return the time of the first of the last snapshots in a row at which it ``held``."""
+    """Return the time since which ``held``, one flag per snapshot, has stayed True."""
     since = snapshots[-1].time
     for snapshot, is_so in zip(reversed(snapshots), reversed(held), strict=True):
         if not is_so:
@@ -256,7 +256,7 @@ def _double_writers(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Br
 
 
 def _in_both(observed: Sequence[Collection[str]]) -> list[str]:
-    """Return what the last two snapshots both show; nothing where there is but one."""
+    """Return the items in both of the last two collections; none if there is only one."""
     if len(observed) < 2:
         return []
     return [item for item in observed[-1] if item in observed[-2]]
@@ -266,11 +266,11 @@ def _in_both(observed: Sequence[Collection[str]]) -> list[str]:
 
 
 def _lost_output(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Broken]:
-    """Yield the guests that came up with less than they had said for good.
+    """Yield a violation for each VM whose serial log lost flushed output when it changed hosts.
 
-    Bytes on the serial line are in a file of the shared filesystem. A host that dies takes along
-    what its kernel had not written yet; what is older was acknowledged. A guest that stays where
-    it is loses nothing, but libvirt may begin a new file for it.
+    The log is a file on the shared filesystem. A host that dies loses the pages that its kernel has
+    not written yet, but older output must survive. A VM that stays on its host is not checked: it
+    loses nothing, but libvirt may start a new file for it.
     """
     now, earlier = snapshots[-1], snapshots[:-1]
     for vm in terms.persistent:
@@ -297,7 +297,7 @@ def _lost_output(terms: Terms, snapshots: Sequence[Snapshot]) -> Iterator[_Broke
 
 
 def _output_size(snapshot: Snapshot, vm: str) -> int | None:
-    """Return the count as its host tells it, or the largest that any node does."""
+    """Return the size of the VM's serial log as its host reports it, else the largest reported."""
     hosts = snapshot.hosts(vm)
     counts = [
         serial.heartbeats[vm]

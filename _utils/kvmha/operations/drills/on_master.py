@@ -1,4 +1,4 @@
-"""The master's side of drills: which there are, and running one against the nodes."""
+"""The master's functions to list drills and to run one."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ _WATCHED = LOCAL | {Aspect.FILESYSTEMS, Aspect.SERIAL, Aspect.SBD_DISKS}
 
 
 def scenarios_of(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return each scenario: what it ``proves``, and why this cluster ``lacks`` what it needs."""
+    """Return each drill by name, with its purpose, fencing mode and unmet requirements."""
     _, cluster = master.cluster(spec)
     return {
         name: {
@@ -53,7 +53,7 @@ def scenarios_of(master: Master, spec: dict[str, Any] | None = None) -> dict[str
 
 
 def table(drills: dict[str, Any]) -> str:
-    """Return the answer of ``scenarios_of`` with one line for each drill, and for each obstacle."""
+    """Format the result of ``scenarios_of``: one line for each drill and each unmet requirement."""
     width, lines = max(map(len, drills)), []
     for name, drill in sorted(drills.items()):
         needs = " Needs fencing=off." * (drill["fencing"] == "off")
@@ -74,7 +74,7 @@ def run(
     allow: AllowanceLike = "",
     drift: bool = True,
 ) -> dict[str, Any]:
-    """Run the drill ``name``; return ``record`` (see ``drills.record``), its ``path``.
+    """Run the drill ``name``; return its ``record`` (see ``drills.record``) and the file ``path``.
 
     ``silent`` replaces ``deadlines.check``. ``allow`` is a limit, and never replaces ``confirm``.
     With ``test``, or after a refusal, nothing is touched: see ``plan`` and ``problems``.
@@ -110,7 +110,9 @@ def run(
         fencing="off" if fencing in ("off", False) else "",  # YAML takes a bare off for false
         silent=nodes.patience,
     )
-    refused = refused or _impossible(nodes, setting, snapshot) or _unlabelled(nodes, setting)
+    refused = (
+        refused or _unsupported_faults(nodes, setting, snapshot) or _unlabelled(nodes, setting)
+    )
     if allow and not refused:
         is_permitted(preflight.disruption(setting, snapshot), allow)
     plan = [] if scenarios.lacking(cluster, drill) else _plan(setting, snapshot)
@@ -131,7 +133,7 @@ def run(
 
 def _run(nodes: Nodes, setting: Setting) -> DrillRecord:
     master = nodes.master
-    record = _begun(master, setting.spec, setting.drill)
+    record = _new_record(master, setting.spec, setting.drill)
     folder = store.folder_of(master.opts["cachedir"])
     # In a poll, silence is expected, and a longer wait would blur the measured times.
     prompt = replace(nodes, patience=nodes.deadline)
@@ -158,7 +160,7 @@ def _poll(nodes: Nodes, drill: Drill, *, disks_hang: bool = False) -> Snapshot:
     return replace(gather.snapshot_of(nodes, answers), time=began)
 
 
-def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> DrillRecord:
+def _new_record(master: Master, cluster: ClusterSpec, drill: Drill) -> DrillRecord:
     now = datetime.now(timezone.utc)
     derived = timeouts.derive(cluster)
     settings = {
@@ -187,7 +189,7 @@ def _begun(master: Master, cluster: ClusterSpec, drill: Drill) -> DrillRecord:
 def _plan(setting: Setting, snapshot: Snapshot) -> list[str]:
     try:
         return preflight.text(setting, snapshot)
-    except KvmhaError as error:  # a step that names nobody: among the refusals, too
+    except KvmhaError as error:  # a selector matches nothing; the refusals report that too
         return [str(error)]
 
 
@@ -203,8 +205,8 @@ def _unlabelled(nodes: Nodes, setting: Setting) -> list[str]:
     return [f"{vm}: {NO_LABEL}, or set migrate: false" for vm in sorted(restarting_vms(offers))]
 
 
-def _impossible(nodes: Nodes, setting: Setting, snapshot: Snapshot) -> list[str]:
-    """Return why nodes cannot make the storage faults of the drill: only they know their disks."""
+def _unsupported_faults(nodes: Nodes, setting: Setting, snapshot: Snapshot) -> list[str]:
+    """Return why nodes cannot inject the drill's storage faults; only they know their disks."""
     problems = []
     for action in (step.action for step in preflight.planned(setting, snapshot)):
         if action and action.fault in (*actions.STORAGE_LOSS, ARRAY_HANG):

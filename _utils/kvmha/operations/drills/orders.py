@@ -1,8 +1,8 @@
-"""A drill's orders to Pacemaker: stop everything, fence nobody, move a VM; each ends by itself.
+"""A drill's temporary changes to Pacemaker: stop all resources, disable fencing, move a VM.
 
-A dead man's timer of systemd undoes the first two on every node, though master, minion and network
-are gone: fencing comes back before anything may start. The constraint of a move has an end.
-The functions that undo something take a ``Minion``, so that no change of the pillar can stop them.
+A systemd dead-man timer on every node undoes the first two, even without master, minion and
+network. It enables fencing before any resource may start. The constraint of a move expires. The
+functions that undo something take a ``Minion``, so that no change of the pillar can stop them.
 """
 
 from __future__ import annotations
@@ -28,9 +28,10 @@ _STARTING_ON = _attribute("--name", _STOP, "--delete")
 
 @acts
 def arm(here: Minion, seconds: float) -> None:
-    """Have this node undo both in ``seconds``; arming again sets the time anew.
+    """Set this node's timer to enable fencing and then start resources in ``seconds``.
 
-    The commands are tried every 5 s until they succeed: Pacemaker may be away just then.
+    Calling it again resets the timer. The commands are retried every 5 s until they succeed, since
+    Pacemaker may be down at that moment.
     """
     here.runner.run(["systemctl", "stop", f"{UNIT}.timer"], ok=None)
     undo = f"{' '.join(_FENCING_ON)} && {' '.join(_STARTING_ON)}"
@@ -52,9 +53,9 @@ def stop_all(here: NodeContext) -> None:
 
 @acts
 def disable_fencing(here: NodeContext) -> None:
-    """Have nobody fenced; refused unless everything was told to stop.
+    """Set stonith-enabled to false; raise KvmhaError unless stop-all-resources is set.
 
-    Whether it has stopped is for the caller to see, on every node.
+    The caller must check on every node that the resources have stopped.
     """
     query = here.runner.run(_attribute("--name", _STOP, "--query", "--quiet"), ok=None)
     if query.stdout.strip() != "true":
@@ -71,13 +72,13 @@ def enable_fencing(here: Minion) -> None:
 
 @acts
 def disarm(here: Minion) -> None:
-    """Stop this node's timer."""
+    """Stop this node's dead-man timer, which ``arm`` has set."""
     here.runner.run(["systemctl", "stop", f"{UNIT}.timer"], ok=None)
 
 
 @acts
 def move(here: NodeContext, vm: str, node: str) -> None:
-    """Move ``vm`` to ``node``, live where it can; it may go elsewhere again after ten minutes."""
+    """Move ``vm`` to ``node``, live if possible; the constraint expires after ten minutes."""
     here.runner.run(["crm_resource", "--resource", vm_resource(vm), "--clear"], ok=None)
     here.runner.run(move_command(vm, node))
 
@@ -90,7 +91,7 @@ def move_command(vm: str, node: str) -> list[str]:
 
 @acts
 def cleanup(here: Minion, resources: Sequence[str]) -> None:
-    """Take the failed actions of ``resources`` out of Pacemaker's memory; it looks anew."""
+    """Clean up the failed actions of ``resources``, so that Pacemaker probes them again."""
     for resource in resources:
         here.runner.run(["crm_resource", "--resource", resource, "--cleanup"], timeout=120)
 

@@ -1,4 +1,4 @@
-"""Whether a drill may begin, what it would interrupt, and what it would do."""
+"""The checks before a drill, and the preview of its steps and disruptions."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ FENCING_OFF = (
 
 @immutable
 class Planned:
-    """A step as it would be done now: what, on whom, what may follow."""
+    """A drill step, with its resolved action and predicted outcomes in the current cluster."""
 
     step: DrillStep
     action: Action | None
@@ -46,11 +46,11 @@ def refusals(
     fencing: str,
     silent: float,
 ) -> list[str]:
-    """Return all that speaks against beginning, in sentences; empty: it may.
+    """Return the reasons why the drill must not start; empty if it may.
 
-    ``health`` is what is wrong with the cluster, as others judge it; ``confirm`` has to be the
-    cluster's name; ``fencing`` has to be ``off`` for a drill that stops everything and fences
-    nobody. ``silent`` is how many seconds the drill gives a node to respond.
+    ``health`` are the cluster's problems, as found by the caller. ``confirm`` must be the cluster's
+    name. ``fencing`` must be ``off`` for a drill that stops everything and disables fencing.
+    ``silent`` is the number of seconds that the drill gives a node to respond.
     """
     name = setting.spec.cluster.name
     problems = [*scenarios.lacking(setting.spec, setting.drill)]
@@ -118,9 +118,9 @@ def disruption(setting: Setting, snapshot: Snapshot) -> Plan:
 
 
 def planned(setting: Setting, snapshot: Snapshot) -> tuple[Planned, ...]:
-    """Return the steps as they would be done in the cluster as it is now.
+    """Return the drill's steps, resolved and predicted for the cluster in ``snapshot``.
 
-    Raises KvmhaError where a step names nobody.
+    Raises KvmhaError if a step's selector matches no node or VM.
     """
     standing, steps = Standing(), []
     for step in setting.drill.steps:
@@ -136,7 +136,7 @@ def planned(setting: Setting, snapshot: Snapshot) -> tuple[Planned, ...]:
 
 
 def text(setting: Setting, snapshot: Snapshot) -> list[str]:
-    """Return the plan as lines: what it proves, what it interrupts, each step and what follows."""
+    """Return the drill's preview as lines: its purpose, disruptions, steps and allowed outcomes."""
     steps = planned(setting, snapshot)
     lines = [f"{setting.drill.name} on {setting.spec.cluster.name}: {setting.drill.proves}"]
     hit = interrupted(setting, snapshot, steps) or ["nothing, if the cluster behaves as expected"]
@@ -159,13 +159,13 @@ def text(setting: Setting, snapshot: Snapshot) -> list[str]:
 
 
 def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) -> list[str]:
-    """Return what a drill would interrupt, as sentences: nodes, VMs, addresses."""
+    """Return a message for each node, VM and address that the drill may interrupt."""
     terms = setting.terms
     if not setting.fencing:
         stopped = ", ".join((*terms.vms, *terms.addresses)) or "no running VM"
         return [f"everything is stopped until the drill ends: {stopped}, and all storage"]
     hits_all = any(plan.step.fault == NETWORK_LOSS for plan in steps)
-    nodes = set(setting.names) if hits_all else _may_end(steps)
+    nodes = set(setting.names) if hits_all else _nodes_at_risk(steps)
     lines = [f"{name} may be fenced or reboot" for name in setting.names if name in nodes]
     for vm in terms.vms:
         hosts = [host for host in snapshot.hosts(vm) if host in nodes]
@@ -184,7 +184,7 @@ def interrupted(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) 
     return list(dict.fromkeys(lines))
 
 
-def _may_end(steps: Sequence[Planned]) -> set[str]:
+def _nodes_at_risk(steps: Sequence[Planned]) -> set[str]:
     nodes = {name for plan in steps for outcome in plan.outcomes for name in outcome.fenced}
     lost = (actions.LOST, actions.MAYBE)
     return nodes | {

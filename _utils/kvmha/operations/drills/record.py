@@ -1,4 +1,4 @@
-"""What a drill leaves behind: the whole of it, as data for reports and for CI."""
+"""The record of a drill run, as data for reports and for CI."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ WRONG = frozenset({NOT_PREDICTED, BROKEN})
 
 @immutable
 class StepRecord:
-    """One step: what was done, what might follow, what did.
+    """The record of one drill step: its action, the predicted outcomes, and the observed result.
 
-    ``at`` is in seconds since the drill began, ``seconds`` until the cluster stood as observed.
-    ``cuts`` are those in force after the step. ``predicted`` are all allowed outcomes; none where
-    nothing is predicted. ``verdict`` is ``as predicted``, ``not predicted``, ``broken`` (an
-    invariant) or ``observed`` (nothing was predicted); ``why`` says it in sentences.
+    ``at`` is its start in seconds since the drill began, ``seconds`` the time until the cluster
+    settled. ``cuts`` are the links that are cut after the step. ``predicted`` are all allowed
+    outcomes, if any. ``verdict`` is ``as predicted``, ``not predicted``, ``broken`` (an invariant)
+    or ``observed`` (nothing was predicted); ``why`` has the reasons.
     """
 
     name: str
@@ -38,9 +38,10 @@ class StepRecord:
 
 @immutable
 class Breach:
-    """An invariant that was broken: which, when (seconds since the beginning), the evidence.
+    """A violation of an invariant, ``at`` seconds after the drill began, with its ``evidence``.
 
-    ``about`` are the nodes, VMs or disks that broke it: with them it is the same breach later.
+    ``about`` are the nodes, VMs or disks involved. They identify the same breach in later
+    snapshots.
     """
 
     invariant: str
@@ -51,9 +52,9 @@ class Breach:
 
 @immutable
 class Absence:
-    """The longest time that a VM or address was away, beside the worst that timeouts imply.
+    """The longest downtime of a VM or address, and the ``worst`` case that the timeouts allow.
 
-    ``worst`` is 0.0 where nothing is implied.
+    ``worst`` is 0.0 if the timeouts imply no limit.
     """
 
     name: str
@@ -64,13 +65,14 @@ class Absence:
 
 @immutable
 class DrillRecord:
-    """One drill. ``began`` is an ISO 8601 time in UTC; ``id`` is ``SCENARIO-BEGAN``, file-safe.
+    """The record of one drill run: its steps, observations and verdict.
 
-    ``watched`` are all looks in between, as samples whose ``time`` counts from the beginning;
-    ``invariants`` are the names of those that were watched, ``breaches`` those that broke.
-    ``verdict`` is ``passed``, ``failed``, ``broken`` or ``interrupted``; ``healed`` says that the
-    cluster was whole again at the end. ``settings`` is what of the configuration matters
-    (token, fencing, quorum policy, ...), as words to values.
+    ``began`` is an ISO 8601 time in UTC; ``id`` is ``SCENARIO-BEGAN``, usable as a file name.
+    ``watched`` has a sample for each poll, whose ``time`` counts from the beginning. ``invariants``
+    are the names of those that were checked, ``breaches`` their violations. ``verdict`` is
+    ``passed``, ``failed``, ``broken`` or ``interrupted``; ``healed`` means that the cluster had
+    recovered at the end. ``settings`` are the relevant cluster settings (token, fencing, quorum
+    policy, ...), as name -> value.
     """
 
     id: str

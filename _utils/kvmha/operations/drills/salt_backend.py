@@ -20,16 +20,17 @@ _MOVE = "migrate"  # done by Pacemaker, not by a fault on a node
 
 
 def for_all(_answers: object) -> Mapping[str, Wait]:
-    """Wait for every node: one that the cluster has given up may live, and have a fault."""
+    """Shorten no node's timeout: one that has left the cluster may be up and have a fault."""
     return {}
 
 
 @dataclass
 class OverSalt:
-    """A ``drills.backend.Backend``. ``drill`` is the record's id; ``poll`` takes a snapshot.
+    """The drill ``Backend`` for a real cluster, which calls the nodes through Salt.
 
-    An order waits for a busy node as any command does. A node that was silent at the last poll,
-    or that a fault may end, gets only the deadline of a check: waiting would blur the times.
+    ``drill`` is the record's ID, and ``poll`` takes a snapshot. A call waits for a busy node as any
+    command does. A node that did not respond to the last poll, or that a fault may take down, gets
+    only the timeout of a check: a longer wait would distort the measured times.
     """
 
     drill: str
@@ -44,19 +45,19 @@ class OverSalt:
     _silent: Collection[str] = ()
 
     def observe(self, *, disks_hang: bool = False) -> Snapshot:
-        """Return what all nodes report now."""
+        """Return a new snapshot of all nodes."""
         snapshot = self.poll(disks_hang=disks_hang)
         self._silent = [node.name for node in snapshot.nodes if not node.answered]
         return snapshot
 
     def arm(self, seconds: float) -> Mapping[str, str]:
-        """Set the dead-man timers of every node: first faults end, then fencing comes back."""
+        """Set every node's dead-man timers, which first remove faults and then enable fencing."""
         arm, delay = on_node.arm_healing, max(seconds, 10.0)
         problems = _problems(self._order(self._all, arm, self.drill, delay))
         return (self._arm_orders(seconds) if self._suspended else {}) | problems
 
     def inject(self, node: str, fault: str, arguments: Mapping[str, Any], *, may_end: bool) -> str:
-        """Make a fault on ``node``, return its disks to it, or have Pacemaker move a VM there."""
+        """Inject a fault on ``node``, restore its disks, or have Pacemaker move a VM to it."""
         if fault == ARRAY_RETURN:
             return self._heal([node]).get(node, "")
         if fault == _MOVE:
@@ -71,18 +72,18 @@ class OverSalt:
         return _problems(answers).get(node, "")
 
     def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
-        """Make a fault on all nodes with one job, and wait for ``seconds`` at most."""
+        """Inject ``fault`` on all nodes with one Salt job, and wait for ``seconds`` at most."""
         nodes, inject = replace(self.nodes, patience=seconds).within(seconds), on_node.inject
         return _problems(nodes.try_until(for_all, self._all, inject, self.drill, fault, {}))
 
     def heal(self) -> Mapping[str, str]:
-        """Take the faults of this drill away, from all nodes."""
+        """Remove this drill's faults and move constraints from all nodes."""
         if self._moved:
             self._on_any(orders.clear, sorted(self._moved))
         return self._heal(self._all)
 
     def in_force(self) -> list[str]:
-        """Return the faults that nodes still have. The snapshot reports a silent node."""
+        """Return a line for each fault that is still active; unreachable nodes are skipped."""
         lines = []
         for node, faults in self._order(self._all, on_node.in_force).items():
             if not isinstance(faults, Unknown):
@@ -92,16 +93,16 @@ class OverSalt:
         return lines
 
     def stop_all(self, seconds: float) -> str:
-        """Set the timers that undo it, then stop all resources."""
+        """Stop all resources, after setting the dead-man timers that start them again."""
         self._suspended = True
         return self._with_timers(seconds, orders.stop_all)
 
     def fencing_off(self, seconds: float) -> str:
-        """Set the timers anew, then have nobody fenced."""
+        """Disable fencing, after resetting the dead-man timers that enable it again."""
         return self._with_timers(seconds, orders.disable_fencing)
 
     def resume(self) -> str:
-        """Switch fencing on and let resources start; the timers stay where that failed."""
+        """Enable fencing and let resources start; if that fails, the dead-man timers stay set."""
         if why := self._on_any(orders.enable_fencing):
             hint = f"salt NODE kvmha_drill_cluster.enable_fencing confirm={self.nodes.cluster}"
             return f"fencing may still be off: {why} (hint: {hint})"
@@ -109,7 +110,7 @@ class OverSalt:
         return ""
 
     def forget(self, resources: Sequence[str]) -> str:
-        """Have Pacemaker forget the failures of ``resources``."""
+        """Clean up the failures of ``resources`` in Pacemaker."""
         return self._on_any(orders.cleanup, resources)
 
     @property
@@ -141,7 +142,7 @@ class OverSalt:
     def _on_any(
         self, function: Callable[Concatenate[C, P], object], /, *args: P.args, **kwargs: P.kwargs
     ) -> str:
-        """Try one node after the other; return why the last failed, if all did."""
+        """Run ``function`` on each node until one succeeds; return the last error if none does."""
         why = ""
         for name in self._all:
             if not (why := _problems(self._order([name], function, *args, **kwargs)).get(name, "")):

@@ -1,4 +1,4 @@
-"""The scenarios that are shipped: what each proves, what it needs, what it does."""
+"""The built-in drill scenarios, each with its purpose, requirements and steps."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _HEAL = DrillStep(name="heal", heal=True)
 
 
 def _single_fault(name: str, proves: str, step: DrillStep, *, needs: tuple[str, ...] = ()) -> Drill:
-    """Return the scenario of one fault: a look, the fault, the healing."""
+    """Return a drill of three steps: a baseline check, the fault ``step``, and healing."""
     return Drill(name=name, proves=proves, steps=(_BASELINE, step, _HEAL), needs=needs)
 
 
@@ -199,12 +199,12 @@ SHIPPED: tuple[Drill, ...] = (
 
 
 def all_of(spec: ClusterSpec) -> dict[str, Drill]:
-    """Return the scenarios by name: those shipped, and the pillar's, which win."""
+    """Return name -> drill for the built-in drills and the pillar's, which override them."""
     return {drill.name: drill for drill in (*SHIPPED, *spec.drills)}
 
 
 def lacking(spec: ClusterSpec, drill: Drill) -> list[str]:
-    """Return why the cluster of ``spec`` cannot run ``drill``, in sentences; empty: it can."""
+    """Return the requirements of ``drill`` that the cluster does not meet, as messages."""
     problems = []
     if len(spec.nodes) < drill.nodes:
         problems.append(f"requires {drill.nodes} nodes, but the cluster has {len(spec.nodes)}")

@@ -1,4 +1,4 @@
-"""Records of drills, as JSON files on the master: one each, whole after every step."""
+"""The records of drills on the master: one JSON file for each, rewritten after every step."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from kvmha.operations.drills.record import DrillRecord
 
 
 def folder_of(cachedir: str) -> Path:
-    """Return where records are kept, below Salt's ``cachedir``."""
+    """Return the folder of the drill records, below Salt's ``cachedir``."""
     return Path(cachedir) / "kvmha" / "drills"
 
 
 def write(folder: Path, record: DrillRecord) -> None:
-    """Write ``record`` durably, for root alone, in place of what was known before."""
+    """Write ``record`` durably and with mode 0600, replacing its earlier version."""
     path = folder / f"{record.id}.json"
     files.write(path, records.text_of(record), mode=0o600)
 
@@ -27,7 +27,7 @@ def known(folder: Path) -> list[str]:
 
 
 def read(folder: Path, drill: str = "") -> DrillRecord:
-    """Return the record of ``drill``, of the newest when none is named.
+    """Return the record with the ID ``drill``, by default the newest.
 
     Raises KvmhaError when there is no such record, or it cannot be read.
     """

@@ -1,4 +1,4 @@
-"""How long a drill waits, and how long a VM may be away, from the timeouts of the cluster."""
+"""A drill's timeouts and the allowed downtime of VMs, derived from the cluster's timeouts."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from kvmha.observing.facts.timeline import Sample
 from kvmha.operations.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
 from kvmha.operations.drills.record import Absence
 
-_BUSY = 30  # seconds that a host which has much to do may need beside all timeouts
-# No node is lost: a monitor tells.
+_BUSY = 30  # seconds that a busy host may need in addition to all timeouts
+# Faults that lose no node, and that a resource's monitor detects.
 _MONITORED = ("kill_guest", "restart", "fill", "migrate", ABORT_MIGRATION)
 _PROTECTED = 60.0  # seconds from a failed migration until Pacemaker manages the VM again
 # Seconds in which a monitor of storage or of fencing finds out (op monitor interval and timeout).
@@ -38,10 +38,14 @@ _IPADDR_START = 20.0  # start timeout that ocf:heartbeat:IPaddr2 advertises
 
 @immutable
 class Timing:
-    """Seconds between snapshots; until a change of members can show, a monitor has found out, nodes
-    have joined, a step, healing, a stop of everything must have ended.
+    """The intervals and timeouts of a drill, in seconds.
 
-    ``steady`` is in how many snapshots in a row the cluster has to stand as one outcome.
+    ``interval`` is the time between snapshots. ``settle`` is the time until a membership change
+    shows, and ``monitor`` until a monitor detects a failure. ``join``, ``step``, ``heal`` and
+    ``stop`` are the timeouts for nodes to join, for a step, for healing, and for stopping all
+    resources.
+
+    ``steady`` is the number of snapshots in a row that must match a predicted outcome.
     ``storage_loss`` is the storage timeout; ``storage_failover`` is the time from the loss of a
     disk until its VMs must run elsewhere.
     """
@@ -60,8 +64,8 @@ class Timing:
     def patience(self, action: Action | None, healed: Sequence[Action] = ()) -> float:
         """Return the seconds after which a fault, or the healing of some, shows its effect.
 
-        Members are missed soon. Disks and daemons are missed by monitors; a VM that is killed or
-        moved is seen itself. When an array returns, the last host to notice must not be fenced.
+        A lost member, or a killed or moved VM, shows quickly. Lost disks and daemons show only when
+        a monitor runs. When an array returns, the last host to notice must not be fenced.
         """
         if action is None:
             if any(fault.fault == NETWORK_LOSS for fault in healed):
@@ -85,7 +89,7 @@ class Timing:
         return action.wait or self.storage_failover
 
     def limit(self, step: DrillStep, action: Action | None, healed: Sequence[Action] = ()) -> float:
-        """Return the seconds within which the cluster has to stand after ``step``."""
+        """Return the seconds that the cluster has to reach a predicted state after ``step``."""
         patience, wait = self.patience(action, healed), (step.wait or ZERO).total_seconds()
         if action is None:
             return patience + (wait or (self.heal if step.heal else self.step))
@@ -102,7 +106,7 @@ class Timing:
 
 
 def timing_of(spec: ClusterSpec, *, fencing: bool) -> Timing:
-    """Return the waits for the cluster of ``spec``, with fencing or without."""
+    """Return the drill timeouts for the cluster ``spec``, with or without fencing."""
     derived = timeouts.derive(spec)
     detection = (derived.token + derived.consensus).total_seconds()
     start = max((vm.start_timeout for vm in spec.vms), default=ZERO).total_seconds()
@@ -130,7 +134,7 @@ def timing_of(spec: ClusterSpec, *, fencing: bool) -> Timing:
 
 
 def worst_of(spec: ClusterSpec, drill: Drill) -> dict[str, dict[str, float]]:
-    """Return the parts of the longest absence that timeouts imply, by VM and address; seconds.
+    """Return VM or address -> phase -> seconds of the worst downtime that the timeouts allow.
 
     Where a node is lost: corosync notices (token), agrees (consensus), the node is fenced
     (delays, then msgwait of SBD's disks, its watchdog without, or stonith-timeout for any other
@@ -157,7 +161,7 @@ def worst_of(spec: ClusterSpec, drill: Drill) -> dict[str, dict[str, float]]:
 def absences(
     samples: Sequence[Sample], worst: Mapping[str, Mapping[str, float]], names: Collection[str]
 ) -> Iterator[Absence]:
-    """Yield the longest absence of each of ``names`` that was ever somewhere."""
+    """Yield the longest downtime of each VM or address in ``names`` that was ever seen running."""
     for name in names:
         first = next((sample.time for sample in samples if name in sample.where), None)
         if first is None:

@@ -1,8 +1,8 @@
-"""The faults that a drill can make on a node: their names, their arguments, what they do.
+"""The faults that a drill can inject on a node: their names, arguments and effects.
 
-Each is made of what a reboot forgets, so that no record has to outlast one: rules of the kernel's
-packet filter, states of devices below /sys, processes, the clock. Only a node that was powered
-off does not come back by itself, where it has no clock that wakes it.
+A reboot undoes each of them, so no record needs to survive one: they use packet filter rules,
+device states below /sys, processes and the clock. The exception is a node that was powered off and
+has no wake-up alarm, which does not come back by itself.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ DAEMONS: Mapping[str, tuple[str, ...]] = {
     "dlm_controld": ("dlm.service",),
     "lvmlockd": ("lvmlockd.service",),
 }
-# What a cluster stops with one of its daemons, and heals by starting: the last needs the first.
+# Units that stop when a cluster daemon dies. Healing starts them; the last needs the first.
 CLUSTER_UNITS = ("corosync.service", "pacemaker.service")
 # Units that may be restarted: those under the virtual machines, not those that hold membership.
 RESTARTABLE = (
@@ -40,7 +40,7 @@ RESTARTABLE = (
 
 @immutable
 class Fault:
-    """One fault: what it is, what heals it, and its arguments with their kinds."""
+    """A kind of fault: a description of it and of its healing, and argument name -> type."""
 
     about: str
     heals: str
@@ -116,11 +116,11 @@ FAULTS: Mapping[str, Fault] = {
 
 
 def read(spec: ClusterSpec, node: str, fault: str, arguments: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the arguments of ``fault`` on ``node``, each as its kind wants it.
+    """Validate the ``arguments`` of ``fault`` on ``node``, and return them converted.
 
-    Times are seconds, sizes bytes, one name is a list of it. Raises InvalidInput with every
-    mistake: an unknown fault or argument, one that is missing, nodes, links, disks, daemons,
-    filesystems and VMs that are not the cluster's.
+    Times become seconds, sizes bytes, and a single name a tuple. Raises InvalidInput with all
+    mistakes: an unknown fault, an unknown or missing argument, and nodes, links, disks, daemons,
+    filesystems or VMs that the cluster does not have.
     """
     known = FAULTS.get(fault)
     if known is None:
@@ -142,7 +142,7 @@ def read(spec: ClusterSpec, node: str, fault: str, arguments: Mapping[str, Any])
             except (ValueError, TypeError) as error:
                 problems.append(_problem(name, str(error), f"for example {_KINDS[kind].example}"))
                 continue
-            problems += _strangers(spec, node, name, kind, values[name])
+            problems += _unknown_values(spec, node, name, kind, values[name])
     if problems:
         raise InvalidInput(f"fault {fault} on {node}", problems)
     return values
@@ -151,7 +151,7 @@ def read(spec: ClusterSpec, node: str, fault: str, arguments: Mapping[str, Any])
 def addresses(
     spec: ClusterSpec, node: str, peers: tuple[str, ...] = (), links: tuple[int, ...] = ()
 ) -> list[str]:
-    """Return the link addresses of ``peers`` (all others, when empty) on ``links`` (all)."""
+    """Return the addresses of ``peers`` (default: all other nodes) on ``links`` (default: all)."""
     return [
         address
         for member in spec.nodes
@@ -161,8 +161,10 @@ def addresses(
     ]
 
 
-def _strangers(spec: ClusterSpec, node: str, name: str, kind: str, value: Any) -> Iterator[Problem]:
-    """Yield what of ``value`` the cluster does not have, or ``node`` may not use."""
+def _unknown_values(
+    spec: ClusterSpec, node: str, name: str, kind: str, value: Any
+) -> Iterator[Problem]:
+    """Yield a problem for each item of ``value`` that the cluster lacks, or that is ``node``."""
     known_in = _KINDS[kind].known
     if known_in is None:
         return
@@ -228,7 +230,7 @@ def _unit(value: Any) -> str:
 
 @immutable
 class _Kind:
-    """A kind of argument: how it is read, and the only values that a cluster takes, if any."""
+    """An argument type: its parser, an example, and optionally the values valid in a cluster."""
 
     read: Callable[[Any], Any] = str
     example: str = ""

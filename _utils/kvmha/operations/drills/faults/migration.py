@@ -15,7 +15,7 @@ _BEGINS_WITHIN = 120  # seconds
 # A small guest migrates in less time than a busy host needs to start virsh. So one virsh is ready
 # before the move, and the migration is slowed down. libvirt accepts the abort from the moment at
 # which the target starts its QEMU. `version` ends the line of `echo`.
-# Words: the VM, its speed limit, seconds to wait, and the command that begins the migration.
+# Arguments: the VM, its speed limit, seconds to wait, and the command that begins the migration.
 ABORTING = f"""\
 vm=$1 speed=$2 seconds=$3
 coproc VIRSH {{ LC_ALL=C exec {_VIRSH} 2>&1; }}

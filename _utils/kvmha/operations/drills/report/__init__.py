@@ -1,4 +1,4 @@
-"""The record of a drill as a page to read, as words for a terminal, and as JUnit XML for CI.
+"""Reports of a drill: an HTML page, text for a terminal, and JUnit XML for CI.
 
 All are pure: the same record gives the same bytes. Pages need drawsvg, an extra of kvmha: it is
 imported when one is asked for.
@@ -11,7 +11,7 @@ from kvmha.operations.drills.record import DrillRecord
 
 
 def html(record: DrillRecord) -> str:
-    """Return the page of a drill: one file, without script, that loads nothing.
+    """Return the report of a drill as a self-contained HTML page, without scripts.
 
     Raises KvmhaError when drawsvg is not installed.
     """

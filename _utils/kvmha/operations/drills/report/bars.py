@@ -1,4 +1,4 @@
-"""How long each VM and address was away, beside the worst that the timeouts imply."""
+"""A bar chart of the downtime of each VM and address, beside the limit that timeouts imply."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _ROW = 58.0
 
 
 def drawn(record: DrillRecord, name: str) -> Element:
-    """Return a bar beside its limit for each absence; ``name`` begins the picture's ids."""
+    """Return the SVG chart of each downtime and its limit; ``name`` is the prefix of its IDs."""
     height = max(_ROW * len(record.absences), 1)
     description = " ".join(f"{absence.name}: {facts.away(absence)}." for absence in record.absences)
     drawing = picture(

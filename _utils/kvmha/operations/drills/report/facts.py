@@ -18,7 +18,7 @@ _LATE = 5.0  # seconds by which an answer may be late
 
 @immutable
 class Line:
-    """A moment of a drill, as the table of events shows it; ``kind`` is its class there."""
+    """A row in the report's table of events; ``kind`` is its CSS class."""
 
     time: float
     name: str
@@ -58,7 +58,7 @@ def verdict(record: DrillRecord) -> str:
 
 
 def addresses(record: DrillRecord) -> tuple[str, ...]:
-    """Return the addresses that were watched: of all that hosts have, the ones that matter."""
+    """Return the virtual IP addresses that the drill monitored."""
     names = {name for sample in record.watched for name in sample.where}
     names |= {absence.name for absence in record.absences}
     return tuple(sorted(name for name in names if is_address(name)))
@@ -74,7 +74,7 @@ def is_address(name: str) -> bool:
 
 
 def hosts(record: DrillRecord) -> tuple[str, ...]:
-    """Return all nodes: as the steps list them, then others that samples name."""
+    """Return the names of all nodes: those in the steps' snapshots, then others in the samples."""
     named = [node.name for step in record.steps for node in step.snapshot.nodes]
     places = [place for sample in record.watched for place in sample.where.values()]
     observed = {host for place in places for host in timeline.hosts_of(place)}
@@ -82,7 +82,7 @@ def hosts(record: DrillRecord) -> tuple[str, ...]:
 
 
 def partitions(step: StepRecord) -> tuple[Partition, ...]:
-    """Return each membership of a step once, observed before predicted: their letters' order."""
+    """Return the step's distinct partitions, observed before predicted, in the order of labels."""
     first = {frozenset(part.members): part for part in step.snapshot.partitions}
     for outcome in step.predicted:
         for part in outcome.partitions:
@@ -91,12 +91,12 @@ def partitions(step: StepRecord) -> tuple[Partition, ...]:
 
 
 def before(record: DrillRecord, number: int) -> StepRecord | None:
-    """Return the step before the one at place ``number``."""
+    """Return the step before the one at index ``number``; None for the first."""
     return record.steps[number - 1] if number else None
 
 
 def came(outcome: Outcome, step: StepRecord, last: StepRecord | None) -> bool:
-    """Return True if the cluster matches ``outcome``, as far as its nodes respond.
+    """Return True if the predicted ``outcome`` matches the cluster as observed after ``step``.
 
     The fenced nodes match when those, and no others, are silent or were booted since ``last``,
     the step before.
@@ -106,7 +106,7 @@ def came(outcome: Outcome, step: StepRecord, last: StepRecord | None) -> bool:
 
 
 def fenced(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
-    """Return the nodes whose fencing came as predicted, and silent ones that others await."""
+    """Return the nodes fenced as predicted in ``step``, and unreachable ones that are unclean."""
     silent = {node.name for node in step.snapshot.nodes if not node.answered}
     outcomes = [outcome for outcome in step.predicted if came(outcome, step, last)]
     predicted = {name for outcome in outcomes for name in outcome.fenced}
@@ -115,7 +115,7 @@ def fenced(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
 
 
 def restarted(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
-    """Return the nodes that answered in ``last``, the step before, and were booted since."""
+    """Return the nodes that rebooted between the step ``last`` and ``step``."""
     if last is None:
         return frozenset()
     passed = step.snapshot.time - last.snapshot.time
@@ -128,7 +128,7 @@ def restarted(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
 
 
 def standings(step: StepRecord, last: StepRecord | None) -> list[str]:
-    """Return each partition of a step, and who is fenced, silent or was booted."""
+    """Return a line for each partition, and each fenced, unreachable or rebooted node."""
     down, anew = fenced(step, last), restarted(step, last)
     lines = [standing_of(partition) for partition in step.snapshot.partitions]
     for node in step.snapshot.nodes:
@@ -139,7 +139,7 @@ def standings(step: StepRecord, last: StepRecord | None) -> list[str]:
 
 
 def lines(record: DrillRecord) -> list[Line]:
-    """Return the steps, breaches and all that moved, in time."""
+    """Return the drill's steps, invariant violations and resource moves, sorted by time."""
     moments = [
         Line(step.at, f"step {number}", f"{step.name}: {step.action}", "step")
         for number, step in enumerate(record.steps, 1)
@@ -155,14 +155,14 @@ def lines(record: DrillRecord) -> list[Line]:
 
 
 def away(absence: Absence) -> str:
-    """Return the figures as part of a sentence."""
+    """Return a downtime and its limit as text: ``12.0 s (limit 60.0 s)``."""
     if not absence.worst:
         return f"{absence.seconds:.1f} s (no limit)"
     return f"{absence.seconds:.1f} s (limit {absence.worst:.1f} s)"
 
 
 def is_over(absence: Absence) -> bool:
-    """Tell whether it was away longer than the timeouts allow."""
+    """Return True if the downtime exceeds the limit that the timeouts imply."""
     return bool(absence.worst) and absence.seconds > absence.worst
 
 

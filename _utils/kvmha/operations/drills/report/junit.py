@@ -1,7 +1,7 @@
 """The record of a drill as JUnit XML: a test case for each step and each invariant.
 
-The form is what Jenkins' junit-10.xsd allows, which GitLab and GitHub's actions read as well.
-All that went wrong is a failure: readers differ on how an error is written.
+The form is what Jenkins' junit-10.xsd allows, which GitLab and GitHub's actions read as well. Every
+problem is written as a failure, since these readers differ on the form of an error.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ def of_record(record: DrillRecord) -> str:
 
 
 def _end(suite: etree._Element, record: DrillRecord) -> None:
-    """The last case fails when the drill was cut short, left something behind, or just failed."""
+    """Add a last test case, which fails for an interrupted, unhealed or otherwise failed drill."""
     case = _case(suite, record, _ENDED, record.seconds)
     has_failure = suite.find("testcase/failure") is not None
     left = record.verdict == "interrupted" or not record.healed or record.problems
@@ -95,5 +95,5 @@ def _evidence(record: DrillRecord, number: int) -> str:
 
 
 def _clean(text: str) -> str:
-    """Return ``text`` without what XML cannot hold."""
+    """Return ``text`` with the characters that XML forbids replaced by U+FFFD."""
     return _FORBIDDEN.sub("\ufffd", text)

@@ -1,4 +1,4 @@
-"""What happened, as lanes over time: one for each VM and address, in its host's colour.
+"""A timeline chart of a drill: one lane for each VM and address, in the colour of its host.
 
 The width is 100 % and all places along it are in per cent: the picture fits a phone and a sheet
 of paper alike, and its text keeps its size on both.
@@ -22,26 +22,26 @@ from kvmha.stack.corosync.quorum import Cut
 _AXIS = 34.0
 _LANE = 42.0
 _BAR = 18.0
-_WIDE = 80.0  # that a host's name in a bar may be
-_FEW = 3  # cuts that are named
+_WIDE = 80.0  # maximum width of a host's name in a bar
+_FEW = 3  # up to this many cuts are listed by name
 _TICKS = (1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 86400)
 
 
 @immutable
 class Span:
-    """What was so from ``begin`` to ``end``."""
+    """A period from ``begin`` to ``end``, in seconds, with one ``value`` such as a host."""
 
     begin: float
     end: float
     value: str
 
     def text(self) -> str:
-        """Return it as a part of a sentence."""
+        """Return the span as text: ``host1, 0.0 to 12.5 s``."""
         return f"{self.value}, {self.begin:.1f} to {self.end:.1f} s"
 
 
 def drawn(record: DrillRecord, name: str) -> Element:
-    """Return the lanes of ``record``; ``name`` is the beginning of the picture's ids."""
+    """Return the SVG timeline of ``record``; ``name`` is the prefix of its IDs."""
     long = length(record)
     names = watched(record)
     cuts = _cuts(record, long)
@@ -64,7 +64,7 @@ def drawn(record: DrillRecord, name: str) -> Element:
 
 
 def described(record: DrillRecord) -> str:
-    """Return the lanes in words."""
+    """Return a text description of the timeline, for screen readers."""
     lines = []
     for name in watched(record):
         places = [
@@ -82,7 +82,7 @@ def described(record: DrillRecord) -> str:
 
 
 def watched(record: DrillRecord) -> list[str]:
-    """Return what has a lane: VMs, then addresses."""
+    """Return the names of the VMs, and then the addresses, that get a lane."""
     names = {name for sample in record.watched for name in sample.where}
     return sorted(names, key=lambda name: (facts.is_address(name), name))
 
@@ -94,7 +94,7 @@ def length(record: DrillRecord) -> float:
 
 
 def spans(values: Mapping[float, str | None], end: float) -> list[Span]:
-    """Return how long each value lasted; None is nothing."""
+    """Merge samples (time -> value) into spans of equal value up to ``end``, omitting None."""
     if not values:
         return []
     times = list(values)
@@ -123,8 +123,8 @@ def _lane(record: DrillRecord, name: str, long: float, y: float) -> Iterator[Ele
 def _span(
     span: Span, long: float, y: float, kinds: Sequence[str], *, tooltip: str, label: str = ""
 ) -> Iterator[Element]:
-    """A bar with its words, as far as they fit; one above the other where it is in two places."""
-    box = Nested(x=percent(span.begin, long), y=round(y, 1), width=_wide(span, long), height=_BAR)
+    """Yield a labelled bar for ``span``, split into rows if the resource was on several hosts."""
+    box = Nested(x=percent(span.begin, long), y=round(y, 1), width=_width(span, long), height=_BAR)
     box.append_title(tooltip)
     tall = _BAR / len(kinds)
     for row, kind in enumerate(kinds):
@@ -136,7 +136,7 @@ def _span(
 
 
 def _names(record: DrillRecord, are_cuts: bool) -> Iterator[Element]:
-    """The names of the lanes, above the lines of the steps, and how long each was away."""
+    """Yield each lane's name and total downtime, to be drawn on top of the steps' lines."""
     long = length(record)
     for row, name in enumerate(["active cuts"] * are_cuts + watched(record)):
         y = _AXIS + row * _LANE + 11
@@ -157,7 +157,7 @@ def _axis(long: float, height: float) -> Iterator[Element]:
 
 
 def _steps(record: DrillRecord, long: float, height: float) -> Iterator[Element]:
-    """A line through all lanes where a step began, with its number, and where something broke."""
+    """Yield a vertical line with a flag for the start of each step, and for each violation."""
     before = -1.0
     row = 0
     for number, step in enumerate(record.steps, 1):
@@ -176,7 +176,7 @@ def _steps(record: DrillRecord, long: float, height: float) -> Iterator[Element]
 
 
 def _flag(label: str, share: float, y: float, kind: str) -> Element:
-    """A number in a box, kept inside of the picture at both ends."""
+    """Return ``label`` in a box at ``share`` of the width, kept inside the picture."""
     wide = 8.0 + 7 * len(label)
     back = -wide if share > 0.94 else 0.0
     box = draw.Group(class_=kind, transform=f"translate({back} {y - 8})")
@@ -190,13 +190,13 @@ def _flag(label: str, share: float, y: float, kind: str) -> Element:
 def _cuts(record: DrillRecord, long: float) -> list[Span]:
     ends = [*(step.at for step in record.steps[1:]), long]
     return [
-        Span(step.at, end, _cut_words(step.cuts, facts.hosts(record)))
+        Span(step.at, end, _cuts_text(step.cuts, facts.hosts(record)))
         for step, end in zip(record.steps, ends, strict=False)
         if step.cuts
     ]
 
 
-def _cut_words(cuts: Sequence[Cut], hosts: Sequence[str]) -> str:
+def _cuts_text(cuts: Sequence[Cut], hosts: Sequence[str]) -> str:
     if len(cuts) > _FEW:
         return f"{len(cuts)} pairs of nodes"
     pairs = ", ".join(f"{_short(node, hosts)} | {_short(peer, hosts)}" for node, peer in cuts)
@@ -207,10 +207,10 @@ def _short(name: str, hosts: Sequence[str]) -> str:
     return shortened(name, 11, _WIDE, hosts)
 
 
-def _wide(span: Span, long: float) -> str:
+def _width(span: Span, long: float) -> str:
     return f"{max((span.end - span.begin) / long * 100, 0.15):.2f}%"
 
 
 def legend(names: Iterable[str]) -> list[dict[str, Any]]:
-    """Return each host with the class of its bars."""
+    """Return each host's name with the CSS class of its bars."""
     return [{"name": name, "kind": palette.host(place)} for place, name in enumerate(names)]

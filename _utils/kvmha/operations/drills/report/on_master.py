@@ -15,7 +15,8 @@ from kvmha.operations.drills.report import text
 def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str, Any]:
     """Write the record of ``drill`` as an HTML page and as JUnit XML, where paths are given.
 
-    ``folder`` has the records; without ``drill`` it is the newest. Returns ``text`` and its gist.
+    ``folder`` has the records; without ``drill`` it is the newest. Returns the report as ``text``,
+    with the verdict and the files written.
     """
     record = store.read(folder, drill)
     makers = {path: drill_report.html, junit: drill_junit.of_record}

@@ -35,7 +35,7 @@ def _step(number: int, step: StepRecord, last: StepRecord | None) -> list[str]:
 
 
 def _predicted(step: StepRecord, last: StepRecord | None) -> list[str]:
-    """What came true alone, with how many others were allowed; all when none came."""
+    """Return a line for the predicted outcome that occurred, or for all if none did."""
     came = [outcome for outcome in step.predicted if facts.came(outcome, step, last)]
     if not came:
         return [wording.outcome_text(outcome) for outcome in step.predicted]
