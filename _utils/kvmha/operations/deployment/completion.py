@@ -26,9 +26,9 @@ _MOST = 3  # addresses that a line names
 
 
 def left(master: Master) -> tuple[list[str], list[str]]:
-    """Plan the nodes' steps again at the end of a run; return the failures, and notes.
+    """Plan again at the end of a deployment; return lines for unapplied changes, and notes.
 
-    Validation becomes due if the cluster has problems by now.
+    If the cluster has problems at this point, the validation is scheduled too.
     """
     pillar, cluster = master.cluster(None)
     decided = decisions(master.run)
@@ -59,9 +59,9 @@ def left(master: Master) -> tuple[list[str], list[str]]:
 
 
 def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
-    """Yield why a step cannot be planned any more, if no step reported a change that it planned.
+    """Yield a problem for each step with unreported changes that cannot be planned again.
 
-    A silent node is left to the validation.
+    A node that does not respond is left to the validation.
     """
     errors = {it.place: it.message for it in seen.failures if seen.snapshot.node(it.place).answered}
     leader, unreported = cluster_plan.chosen(seen.answers), decisions(master.run).unreported

@@ -27,7 +27,7 @@ from kvmha.stack.vms.libvirt.blocks import Blocks
 
 
 def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
-    """Keep the copies among ``lines`` for ``as_state``; return the other lines."""
+    """Defer the disk copies in ``lines`` to the last step (``as_state``); return the others."""
     hosts, others = {}, []
     for line in lines:
         if running_disks.is_copy(line.change) or relocation_plan.is_relocation(line.change):
@@ -40,7 +40,7 @@ def set_aside(master: Master, lines: Iterable[Line]) -> list[Line]:
 
 
 def as_state(master: Master) -> dict[str, Any]:
-    """Run the task of one VM after the other; return the result of a state."""
+    """Run the deferred disk copies and installations one by one; return a Salt state result."""
     decided = decisions(master.run)
     tasks = [(copy, "disks: copying those of", *it) for it in decided.copies.items()]
     tasks += [(install, "vms: installing", *it) for it in decided.installations.items()]
@@ -81,7 +81,7 @@ def as_state(master: Master) -> dict[str, Any]:
 
 @lasts
 def copy(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
-    """Move ``vm``, or move and convert its disks; return the changes."""
+    """Move ``vm`` to its configured filesystem, or move and convert its disks; return changes."""
     blocks, moved = Blocks(here.runner, here.uri), Plan()
     if relocation_plan.is_due(here.cluster, here.vm(vm)):
         moved = relocation.move(

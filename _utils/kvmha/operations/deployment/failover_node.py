@@ -1,4 +1,4 @@
-"""A node's part in the test of a failover."""
+"""The node functions of the failover test."""
 
 from __future__ import annotations
 

@@ -25,9 +25,9 @@ from kvmha.stack.vms.domain.desired_installer import task_changes
 
 
 def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Vm]:
-    """Return the new VMs that are installed last, or by another run.
+    """Return the new VMs whose installation is left to the last step, or to another run.
 
-    A new cluster cannot do without its tiers, or the VM of its failover test.
+    In a new cluster, the VMs of tiers and of the failover test are needed earlier.
     """
     planned, busy = _planned(master), snapshot.installing
     proven = vm_to_prove(cluster) if cluster.validate.failover else ""
@@ -44,7 +44,7 @@ def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[V
 
 
 def set_aside(master: Master, lines: Iterable[Line], snapshot: Snapshot) -> list[Line]:
-    """Keep the installations among ``lines`` for the last step; return the rest."""
+    """Defer the installations in ``lines`` to the last step; return the other lines."""
     decided, planned, others = decisions(master.run), _planned(master), []
     vms = {address: vm for vm in master.run.deferred for address in task_changes(vm)}
     for line in lines:
@@ -63,7 +63,7 @@ def _planned(master: Master) -> set[str]:
 
 
 def _host(vm: Vm, snapshot: Snapshot) -> str:
-    """Return the node where the installer runs, or else the first where it may; or nothing."""
+    """Return the node that runs the installer of ``vm``, else the first eligible one, else ""."""
     allowed = (it.name for it in snapshot.nodes if it.runs_pacemaker and it.name not in vm.avoid)
     usable = [name for name in allowed if not snapshot.is_parked(name)]
     return next(iter(snapshot.hosts(vm.name) or usable), "")
@@ -71,7 +71,7 @@ def _host(vm: Vm, snapshot: Snapshot) -> str:
 
 @lasts
 def install(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
-    """Run the installer of ``vm``, and give the VM to the cluster; return the changes."""
+    """Run the installer of ``vm``, and add the VM to Pacemaker; return the changes."""
     minion = here.minion
     installed = handlers.domain.Domain(StepContext.of(minion), vm).apply_guarded()
     if not installed:  # another run has been faster

@@ -69,7 +69,8 @@ def plan(
     """Return the changes of a deployment: see ``kvmha.operations.plans.preview.of_plan``.
 
     ``allow`` is the run's own permission. Nodes get the master's modules; nothing else is changed.
-    A dead host would rejoin without the changes, so only a preview may ``skip_dead``.
+    A dead host would rejoin without the changes, so only a preview may set ``skip_dead`` to ignore
+    it.
     """
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
@@ -87,12 +88,13 @@ def plan(
     seen, names = seen.without(out), master.in_service(cluster)
     unready = preflight.check(cluster, seen.answers, window=seen.window)
     failures = [
-        replace(it, hint=_way_on(it.place)) if it.place in dead else it for it in seen.failures
+        replace(it, hint=_dead_node_hint(it.place)) if it.place in dead else it
+        for it in seen.failures
     ]
     unready = by_node([*failures, *unready], names) + silence.causes(master, cluster, snapshot)
     job = Job(master, pillar, cluster, snapshot)
     if rest := cluster_wide_master.unfinished(job):
-        _excusing(job, {})
+        _excuse_unhealthy_vms(job, {})
         return _continuation(job, rest, unready)
     fresh = [node for node, answer in seen.answers.items() if not answer.was_node]
     unfit, awaited = joining_hosts.plan(master, spec, snapshot, fresh)
@@ -108,7 +110,7 @@ def plan(
     parts = dict(own.all_rows())
     whole = cluster_plan.joined(parts.values(), allowance(master.pillar))
     decided.moves = moves(whole.whole, snapshot)
-    snapshot = _excusing(job, of_nodes)
+    snapshot = _excuse_unhealthy_vms(job, of_nodes)
     refused, later, broken = (
         by_node((problem for problem in unknown if problem.code == kind), names)
         for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
@@ -117,7 +119,7 @@ def plan(
     restarts = of_nodes.pop(RESTART.id)
     needed = [change for part in of_nodes.values() for change in part.disruptions]
     is_up = any(node.runs_pacemaker for node in snapshot.nodes)
-    if is_up:  # where not all can be planned, more changes are no surprise; more disruption is
+    if is_up:  # an incomplete plan may gain changes, but never more disruption
         decided.plan = None if later or own.later else whole
         decided.limit = allowance(master.pillar).limited_to(needed)
     decided.unreported = {it.address for part in of_nodes.values() for it in part.changes}
@@ -154,7 +156,7 @@ def plan(
                 for it in problems(cluster, status, ["held", "erased", "checked"])
                 if it.code != "UNOBSERVED"
             ),
-            *_not_without(snapshot.out_of_service, needed),
+            *_stops_during_maintenance(snapshot.out_of_service, needed),
             *refused,
             *running_vms.disks_in_use(snapshot, whole.whole.changes),
             *under_tasks(whole.whole, lambda vm: jobs.get(vm, "")),
@@ -169,7 +171,7 @@ def plan(
             *map(str, single_link(cluster)),
             *(*awaited, *status.marks, *_waiting(snapshot.out_of_service), *own.notes),
             *(
-                f"{name} is down, and is not in this plan; {_way_on(name)}"
+                f"{name} is down, and is not in this plan; {_dead_node_hint(name)}"
                 for name in dead
                 if skip_dead
             ),
@@ -189,7 +191,7 @@ def plan(
 def with_vm_hosts(
     master: Master, spec: dict[str, Any] | None = None, allow: str | dict[str, Any] | None = None
 ) -> dict[str, Any]:
-    """Return ``plan``; if the cluster is healthy, the key ``vms`` says where each VM runs."""
+    """Return the result of ``plan``, plus ``vms``: where each VM of a healthy cluster runs."""
     data = plan(master, spec, allow)
     places = {} if data["problems"] or data["health"] else latest(master, spec).places
     sentences = (f"{vm} runs on {', '.join(hosts)}" for vm, hosts in places.items())
@@ -197,7 +199,10 @@ def with_vm_hosts(
 
 
 def _failing_restarts(job: Job, todo: Plan, parts: Mapping[str, Part]) -> list[Problem]:
-    """Return the VMs that would not survive their restart. New XML is checked by its own plan."""
+    """Return a problem for each VM that the plan restarts and that would fail to start.
+
+    VMs with new XML are skipped, since their own plan checks them.
+    """
     vms = {vm for part in parts.values() for change in part.disruptions for vm in change.hits}
     if decisions(job.master.run).cluster_wide.disruption is Disruption.CLUSTER_STOP:
         vms |= job.snapshot.places.keys()
@@ -209,7 +214,7 @@ def _failing_restarts(job: Job, todo: Plan, parts: Mapping[str, Part]) -> list[P
 
 
 def _kept(planned: Answers, todo: Plan) -> list[str]:
-    """Return the lines for objects that the pillar lacks, unless the master's steps remove them."""
+    """Return lines for the objects that are not in the pillar, and that ``todo`` leaves alone."""
     changed = {change.address for change in todo.changes}
     return kept.lines(it for answer in planned.values() for it in answer.kept if it not in changed)
 
@@ -224,8 +229,8 @@ def _ignores_memory(snapshot: Snapshot) -> bool:
     return any(not cib.room.capacities for cib in used)
 
 
-def _excusing(job: Job, parts: Mapping[str, Part]) -> Snapshot:
-    """Return the snapshot with the VMs that this deployment does not wait for."""
+def _excuse_unhealthy_vms(job: Job, parts: Mapping[str, Part]) -> Snapshot:
+    """Return the snapshot, marked with the unhealthy VMs that this deployment does not wait for."""
     domains = (step for step in steps(job.cluster) if step.kind is Kind.DOMAIN and step.id in parts)
     changed = [vm_resource(step.arguments["vm"]) for step in domains if parts[step.id].pending]
     started = [
@@ -265,7 +270,10 @@ def _after_cluster_wide(
 
 
 def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str, Any]:
-    """Return the plan for a cluster that a deployment has left stopped: little else can be seen."""
+    """Return the plan that finishes a cluster-wide change which left the cluster stopped.
+
+    Little else can be planned while the cluster is stopped.
+    """
     allowed = allowance(job.master.pillar)
     limit = allowed.limited_to(())
     decide_anew(job.master.run, Deployment(cluster_wide=rest, limit=limit, growth=set()))
@@ -275,7 +283,7 @@ def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str
 
 
 def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return ``plan`` as a state's result: its changes are the planned ones.
+    """Plan the deployment, and return a Salt state result that lists the planned changes.
 
     For a cluster with problems the health checks run even without changes, and wait for actions
     that are under way. Outside of test mode the cluster is locked first.
@@ -301,7 +309,7 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
         for line in [*listed[:_SHOWN], *more, *_waiting(master.run.out), *data["impact"]]:
             master.progress(f"  {line}")
     summary = Plan(notes=tuple(data["notes"]), pending=tuple(data["pending"]))
-    if changes:  # the later stages tell the rest
+    if changes:  # the later stages report the rest
         summary = Plan(notes=_waiting(master.run.out))
     return {
         "result": None if result and changes and master.opts["test"] else result,
@@ -315,7 +323,7 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
 
 @dataclass
 class _MasterPlans:
-    """The ``MasterPlanner`` of the table. It collects the problems and notes of the master's rows.
+    """The implementation of ``MasterPlanner``; it also collects the steps' problems and notes.
 
     ``of_nodes`` are the plans of the nodes' steps, by ID.
     """
@@ -329,7 +337,7 @@ class _MasterPlans:
     restarted: list[str] = field(default_factory=list)
 
     def all_rows(self) -> Iterator[tuple[str, Part]]:
-        """Yield the ID and the plans of each step of the table that has one."""
+        """Yield the ID and the plans of each deployment step that has a plan, in order."""
         for row in rows(self.job.cluster):
             if isinstance(row, NodeSls):
                 yield from ((step.id, self.of_nodes[step.id]) for step in row.steps if step.handler)
@@ -400,14 +408,14 @@ class _MasterPlans:
         return Part({who: plan})
 
     def _keys(self, make: Callable[[], Plan]) -> Part:
-        """Return a plan for keys, which nodes cannot plan for until their pillar has them."""
+        """Plan a step that distributes keys; the nodes' part is unknown until they have them."""
         part = self._part(make, _MASTER)
         if part.changes or part.notes:
             self.later[:] = ["the keys that the master distributes to the nodes"]
         return part
 
 
-def _not_without(out: Sequence[str], changes: Sequence[Change]) -> list[Problem]:
+def _stops_during_maintenance(out: Sequence[str], changes: Sequence[Change]) -> list[Problem]:
     """Return a problem for each change that stops the cluster while a node is in maintenance."""
     stops = (change.address for change in changes if change.disruption is Disruption.CLUSTER_STOP)
     hint = f"end the maintenance of {', '.join(out)} first"
@@ -415,7 +423,7 @@ def _not_without(out: Sequence[str], changes: Sequence[Change]) -> list[Problem]
     return [Problem("", f"{address} needs all nodes", hint, "STOP_REFUSED") for address in needy]
 
 
-def _way_on(dead: str) -> str:
+def _dead_node_hint(dead: str) -> str:
     return f"to deploy, start it, or first: salt-run kvmha.maintenance {dead} confirm={dead}"
 
 

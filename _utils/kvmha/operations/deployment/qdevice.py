@@ -1,4 +1,4 @@
-"""The qnetd server of a cluster, where it is a minion, and the nodes' certificates for it."""
+"""Setup of a cluster's qnetd server, if it is a minion, and of the nodes' certificates."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from kvmha.operations.deployment import qdevice_minion
 
 
 def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, Any]:
-    """Return whether qnetd has to be set up, and which nodes need a certificate.
+    """Plan the setup of qnetd, and a certificate for each node that needs one.
 
-    A server that does not answer is a note as long as all nodes have one; else Refused.
+    An unreachable server is only a note if all nodes have a certificate; otherwise raises Refused.
     """
     pillar, cluster = master.cluster(spec)
     server, name = cluster.qdevice.minion, cluster.cluster.name
@@ -50,7 +50,7 @@ def plan(master: Master, spec: dict[str, Any] | str | None = None) -> dict[str, 
 def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says."""
+    """Set up qnetd, and install a signed certificate on each node that needs one."""
     (pillar, cluster), todo = master.cluster(spec), Plan.from_dict(plan(master, spec))
     todo.refuse_stale(expect)
     nodes, server = Nodes.of(master, pillar, cluster), cluster.qdevice.minion
@@ -68,7 +68,7 @@ def apply(
 
 
 def _authority(master: Master, cluster: ClusterSpec) -> str | Unknown:
-    """Ask the server for its certificate. A plan can do without it, so the wait is short."""
+    """Fetch qnetd's CA certificate, with a short timeout since a plan can do without it."""
     server, name = cluster.qdevice.minion, cluster.cluster.name
     nodes = replace(Nodes.by_id(master, [server]), patience=cluster.deadlines.check.total_seconds())
     answer = nodes.try_each([server], qdevice_minion.authority, name)[server]

@@ -22,7 +22,7 @@ class Signed:
 
 @looks
 def certificate(minion: Minion) -> dict[str, str]:
-    """Return the ``cluster`` of this node's certificate, and its ``authority``."""
+    """Return the ``cluster`` name and the CA (``authority``) of this node's certificate."""
     return qdevice.certificate(minion.runner)
 
 
@@ -40,15 +40,15 @@ def install(here: NodeContext, signed: Signed) -> None:
 
 @looks
 def authority(server: Minion, cluster: str) -> str:
-    """Return the server's certificate; nothing unless qnetd runs."""
-    _refuse_stranger(server, cluster)
+    """Return the qnetd server's CA certificate; empty if qnetd is not running."""
+    _require_qnetd_role(server, cluster)
     return qdevice.authority(server.runner)
 
 
 @acts
 def sign(server: Minion, cluster: str, requests: Mapping[str, str]) -> dict[str, Signed]:
     """Install and start qnetd; return the certificate of each node in ``requests``."""
-    _refuse_stranger(server, cluster)
+    _require_qnetd_role(server, cluster)
     if not server.salt["pkg.version"](qdevice.SERVER):
         packages.in_time(
             Deadlines().packages,
@@ -62,8 +62,11 @@ def sign(server: Minion, cluster: str, requests: Mapping[str, str]) -> dict[str,
     }
 
 
-def _refuse_stranger(server: Minion, cluster: str) -> None:
-    """A cluster's pillar must not get a service, or a vote, on any minion that it names."""
+def _require_qnetd_role(server: Minion, cluster: str) -> None:
+    """Raise Refused unless this minion's own pillar makes it the qnetd server of ``cluster``.
+
+    Otherwise a cluster's pillar could get a service, or a vote, from any minion that it names.
+    """
     served = server.pillar.get("kvmha_qnetd")
     if not isinstance(served, list) or cluster not in served:
         hint = (

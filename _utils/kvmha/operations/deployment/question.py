@@ -1,4 +1,4 @@
-"""The question before a deployment. It precedes the orchestration, whose ``allow`` is fixed."""
+"""The confirmation prompt of a deployment. It precedes the orchestration, which needs ``allow``."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def ask(
     allow: str | dict[str, Any] = "",
     details: bool = False,
 ) -> dict[str, Any]:
-    """Show the plan; return the ``allow`` that deploys it, or raise Refused.
+    """Show the plan and ask the user; return the ``allow`` to deploy it with, or raise Refused.
 
     A given ``allow`` is never widened. If no orchestration is needed, ``text`` is the result.
     """

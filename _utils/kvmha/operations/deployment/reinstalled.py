@@ -1,6 +1,7 @@
 """A cluster whose hosts were all reinstalled: they look new, but the SAN has its VMs.
 
-Only the master can tell, by its backups of the configuration. ``kvmha.stop`` takes the last one.
+Only the master can detect this, by its backups of the configuration. ``kvmha.stop`` takes the last
+one.
 """
 
 from __future__ import annotations
@@ -23,19 +24,22 @@ _UNSEEN = StepPlan(later="the volumes and VMs on the shared storage; those that 
 
 
 def recognise(master: Master, cluster: ClusterSpec, seen: Survey) -> tuple[Survey, list[Problem]]:
-    """Return the survey to plan with, and the problems. Any other cluster keeps its survey.
+    """Detect a cluster whose hosts were all reinstalled; return an adjusted survey, and problems.
 
-    The hosts count as in use, so that the run fences none for a failover test.
+    Such hosts count as in use, so that no failover test fences them. For any other cluster,
+    ``seen`` is returned unchanged.
     """
     if not (master.run.is_new and has_backups(master, cluster)) or _is_blank(cluster, seen):
         return seen, []
     master.run.in_use = [f"{cluster.cluster.name} ran before they were reinstalled"]
-    answers = {node: _without_guesses(cluster, answer) for node, answer in seen.answers.items()}
+    answers = {
+        node: _postpone_storage_steps(cluster, answer) for node, answer in seen.answers.items()
+    }
     return replace(seen, answers=answers), _unwanted_starts(master, cluster)
 
 
 def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
-    """Return True if a host sees that all filesystems are gone: the name is used anew."""
+    """Return True if a host finds no filesystem on the disks: a new cluster reuses the name."""
     formats = [it for it in steps(cluster) if it.kind is Kind.FILESYSTEM]
     return not cluster.storage.volume_groups and any(
         all(Action.CREATE in {c.action for c in answer.of(it).plan.changes} for it in formats)
@@ -44,21 +48,21 @@ def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
     )
 
 
-def _without_guesses(cluster: ClusterSpec, answer: Answer) -> Answer:
+def _postpone_storage_steps(cluster: ClusterSpec, answer: Answer) -> Answer:
     """Postpone the plans for volumes and VMs, which a bare host cannot see and would create."""
     guesses = (
-        it.id for it in steps(cluster) if _is_out_of_sight(it) and not answer.of(it).is_refused
+        it.id for it in steps(cluster) if _needs_shared_storage(it) and not answer.of(it).is_refused
     )
     return replace(answer, plans={**answer.plans, **dict.fromkeys(guesses, _UNSEEN)})
 
 
-def _is_out_of_sight(step: NodeStep) -> bool:
+def _needs_shared_storage(step: NodeStep) -> bool:
     is_on_volume = step.kind is Kind.FILESYSTEM and not step.disks
     return step.kind in (Kind.DOMAIN, Kind.VOLUME) or is_on_volume
 
 
 def _unwanted_starts(master: Master, cluster: ClusterSpec) -> list[Problem]:
-    """Return the VMs that only the lost CIB kept stopped."""
+    """Return a problem for each VM that was stopped only in the lost CIB, and would start."""
     store = store_of(master, cluster)
     last = store.names()[-1]
     try:

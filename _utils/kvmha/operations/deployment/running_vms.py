@@ -12,7 +12,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 
 
 def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Change]]:
-    """Return each running VM with each change that still waits for its start after ``planned``."""
+    """Return (VM, change) for each change that still needs a VM restart after ``planned``."""
     live = {(change.action, change.address) for change in planned if change.at.kind == LIVE}
     return [
         (vm, change)
@@ -24,7 +24,7 @@ def waiting(snapshot: Snapshot, planned: Iterable[Change]) -> list[tuple[str, Ch
 
 
 def disks_in_use(snapshot: Snapshot, planned: Sequence[Change]) -> Iterator[Problem]:
-    """Yield why a volume cannot be deleted, or a disk plugged: a guest has not released it."""
+    """Yield a problem for each volume to delete, or disk to hot-plug, that a guest still uses."""
     gained = (change for change in planned if change.action is Action.CREATE)
     used = dict.fromkeys(
         (vm, source)

@@ -28,14 +28,17 @@ _LONG = 160  # characters of a line
 
 @immutable
 class Part:
-    """The plans of one step by node or other owner; ``allow`` is the step's own permission."""
+    """The plans of one deployment step, by owner: a node, the cluster or the master.
+
+    ``allow`` is the disruption that the step may cause without the user's permission.
+    """
 
     plans: Mapping[str, Plan]
     allow: str = "reload"
 
     @property
     def pending(self) -> list[str]:
-        """The owners that have changes."""
+        """The owners (nodes, cluster or master) whose plan has changes."""
         return [who for who, plan in self.plans.items() if plan]
 
     @property
@@ -57,13 +60,13 @@ class Part:
 
 @immutable
 class Line:
-    """A change, and the nodes or other owners that have it."""
+    """One line of a plan: a change, and the nodes or other owners (``who``) that make it."""
 
     who: tuple[str, ...]
     change: Change
 
     def owners(self, nodes: Collection[str]) -> str:
-        """Return the owners as text; ``nodes`` are those of the cluster."""
+        """Return the owners as text, or "all nodes" if they are exactly the cluster's ``nodes``."""
         return "all nodes" if len(nodes) > 1 and {*self.who} == {*nodes} else ", ".join(self.who)
 
     def text(self, nodes: Collection[str] = ()) -> str:
@@ -96,9 +99,9 @@ class ClusterPlan:
     whole: Plan = field(default_factory=Plan)
 
     def unplanned(self, node: str, done: Plan) -> list[str]:
-        """Return a line for each change of ``done`` on ``node`` that this plan lacks.
+        """Return a line for each change that ``node`` has made (``done``) but was not planned.
 
-        That includes a planned value that replaced another one than the plan has shown.
+        That includes a planned change whose old value differed from the one in the plan.
         """
         planned = {
             line.change.address: line.change
@@ -114,10 +117,11 @@ class ClusterPlan:
     def missed_by(self, node: str, away: Collection[str]) -> Plan:
         """Return the changes that ``node`` needs before it rejoins; ``away`` are out of service.
 
-        That is nothing if the others lack all the same changes, which cost less on a stopped node.
-        Raises Refused if catching up would also give ``node`` values that the others do not have.
-        A pending key is left out: it cannot be undone in the pillar, but the node can keep its own.
-        So is the upkeep of kvmha's own services, which the cluster does not need.
+        Empty if all its changes are also pending on the other nodes, even though they disrupt less
+        on a stopped node. Raises Refused if catching up would give ``node`` values that the others
+        do not have. A pending corosync key is left out: it cannot be undone in the pillar, but the
+        node can keep its own. So are updates of kvmha's own services, which the cluster does not
+        need.
         """
         own = {line.change.address: line.change for line in self.lines if node in line.who}
         own = {address: own[address] for address in own if not address.startswith(UPKEEP)}
@@ -145,10 +149,10 @@ def _is_surprise(done: Change, planned: Change | None) -> bool:
 
 
 def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
-    """Return the mount points below which a read may never end.
+    """Return the mount points where a read may block indefinitely.
 
-    DLM grants no lock without quorum, or until a lost node is fenced. A filesystem may answer all
-    the same, by the locks that this node holds already. If Pacemaker's view is unknown, the test
+    DLM grants no lock without quorum, or until a lost node is fenced. A filesystem may still
+    respond, using the locks that this node holds already. If Pacemaker's view is unknown, the test
     write decides.
     """
     flags = crm.flags.values() if (crm := known(observed.crm)) else ()
@@ -160,13 +164,13 @@ def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
 
 
 def chosen(answers: Answers) -> str:
-    """Return the leader among the nodes that claim that role, preferring quorum; or nothing."""
+    """Return the leader: a node that claims the role, preferably with quorum; "" if none does."""
     able = (node for node, answer in answers.items() if answer.is_able)
     return max(able, key=lambda node: answers[node].node.is_quorate, default="")
 
 
 def parts(steps: Sequence[NodeStep], answers: Answers) -> dict[str, Part]:
-    """Return the nodes' plans of ``steps``, by ID."""
+    """Return step ID -> the nodes' plans for that step."""
     able = chosen(answers)
     return {
         step.id: Part(
@@ -184,9 +188,9 @@ def parts(steps: Sequence[NodeStep], answers: Answers) -> dict[str, Part]:
 def in_order(
     spec: ClusterSpec, steps: Sequence[NodeStep], listed: Mapping[str, Part]
 ) -> dict[str, Part]:
-    """Return the plans of ``steps``, each change of Pacemaker's where it is made.
+    """Return ``listed`` with each CIB change assigned to the step that applies it.
 
-    One step plans all of them, since the cluster's actions follow only from the whole.
+    The last CIB step plans all of them, since Pacemaker's actions depend on the whole change.
     """
     ordered = dict(listed)
     ids = {step.arguments["part"]: step.id for step in steps if step.kind is Kind.CIB}
@@ -231,7 +235,7 @@ def unplanned_vms(steps: Sequence[NodeStep], answers: Answers) -> set[str]:
 
 
 def joined(listed: Iterable[Part], allow: Allowance) -> ClusterPlan:
-    """Return ``listed`` as one plan; a change that several have is one line of it.
+    """Merge the steps' plans ``listed`` into one; equal changes of several nodes become one line.
 
     ``allow`` is the permission of the run and the pillar.
     """

@@ -1,6 +1,6 @@
-"""Changes that all nodes have to take at the same moment, and the cheapest way to make them.
+"""Changes that all nodes must make at the same time, and their least disruptive method.
 
-docs/adr/0035-cluster-wide-changes.md has the ways, and why.
+docs/adr/0035-cluster-wide-changes.md describes the methods and the reasons.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ SWITCH = "corosync:authkey@unread"
 
 
 def to_come(written: Section, running: Section, desired: Section) -> list[Change]:
-    """Return the changes of corosync.conf that the running corosync does not have either.
+    """Return the changes from ``written`` to ``desired`` that the running corosync also lacks.
 
-    Its map alone would not do: that lacks some keys and derives others, and a difference that no
-    restart removes would stop the cluster in each deployment.
+    Comparing with ``running`` (the cmap) alone is not enough: it omits some keys and derives
+    others, and a difference that no restart removes would stop the cluster in each deployment.
     """
     in_use = flatten(running)
     return [
@@ -38,14 +38,14 @@ def to_come(written: Section, running: Section, desired: Section) -> list[Change
 
 
 def of_answers(answers: Answers) -> tuple[Change, ...]:
-    """Return the changes of all nodes, each address once and with its highest disruption."""
+    """Return the nodes' cluster-wide changes, each address once with its highest disruption."""
     changes = Plan.joined(answer.cluster_wide.plan for answer in answers.values()).changes
     by_price = sorted(changes, key=lambda change: change.disruption)
     return tuple({change.address: change for change in by_price}.values())
 
 
 def needs_restart(addresses: Iterable[str]) -> bool:
-    """Tell whether corosync and SBD have to stop, and not only storage and VMs."""
+    """Return True if the changes at ``addresses`` stop corosync and SBD, not only resources."""
     return any(
         address not in (PROTOCOL, STOP) and Address.parse(address).key not in ("slots", "journals")
         for address in addresses
@@ -65,7 +65,7 @@ def disks(plan: Mapping[str, Any]) -> set[str]:
 
 
 def remaining(steps: Sequence[NodeStep], answers: Answers, todo: Plan) -> Answers:
-    """Return the nodes' plans as they are once ``todo`` is done.
+    """Return the nodes' plans as they will be after the cluster-wide changes ``todo``.
 
     Settings that are written while the cluster is stopped disrupt nothing, and need no restart.
     """

@@ -1,4 +1,4 @@
-"""What a deployment's plan has decided, kept for its later steps."""
+"""The decisions of a deployment's plan, kept for its later steps."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 
 @immutable
 class Move:
-    """Pacemaker moves ``resource``, which runs the domain ``vm``: live, or by a restart.
+    """A planned move of the VM's ``resource`` by Pacemaker: a live migration, or a restart.
 
     A move that comes ``after_jobs`` begins when the jobs on the VM have ended.
     """
@@ -55,12 +55,12 @@ class Deployment:
 
 
 def decisions(run: Run) -> Deployment:
-    """Return the decisions of the deployment that is ``run``."""
+    """Return the deployment decisions stored in ``run``; the defaults if it has none yet."""
     found: Deployment = run.records.setdefault(Deployment, Deployment())
     return found
 
 
 def decide_anew(run: Run, decided: Deployment) -> Deployment:
-    """Replace all decisions of ``run`` by ``decided``, and return that."""
+    """Replace all deployment decisions of ``run`` with ``decided``, and return ``decided``."""
     run.idle, run.deferred, run.records[Deployment] = {}, (), decided
     return decided

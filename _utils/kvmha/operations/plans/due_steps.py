@@ -12,10 +12,11 @@ from kvmha.stack.stages.steps import Kind
 
 @immutable
 class Due:
-    """``steps`` is SLS -> ID of a step -> the nodes that run it; an SLS that it omits runs whole.
+    """The steps that a deployment runs, and those that it skips.
 
-    ``idle`` has the names of the master's states that have nothing to do, each with the notes of
-    its plan. ``settled`` are the IDs of the steps that the run's last plan leaves out.
+    ``steps`` is SLS -> step ID -> the nodes that run it; an SLS that is not listed runs in full.
+    ``idle`` maps the master's states that have nothing to do to the notes of their plans.
+    ``settled`` are the IDs of the steps that the final check of the run does not plan again.
     """
 
     steps: Mapping[str, Mapping[str, list[str]]]
@@ -23,6 +24,6 @@ class Due:
     settled: frozenset[str] = frozenset()
 
     def changed_vms(self, spec: ClusterSpec) -> list[str]:
-        """Return the VMs whose step is not ``settled``."""
+        """Return the VMs that this deployment may change: those whose step is not ``settled``."""
         domains = (step for step in vms(spec) if step.kind is Kind.DOMAIN)
         return [step.arguments["vm"] for step in domains if step.id not in self.settled]

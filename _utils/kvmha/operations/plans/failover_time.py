@@ -21,7 +21,7 @@ from kvmha.stack.resources.fencing import delays_of
 _SWITCH, _START = 3 * SECOND, 4 * SECOND
 # Agents of management boards, which share the power supply of their host.
 _BOARD = re.compile(r"[_/](ipmi|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)")
-_KEYS = {  # that the time depends on, by kind
+_KEYS = {  # the settings that affect the failover time, by kind of address
     "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
     NODE: ("",),
     "sbd": ("header",),
@@ -31,14 +31,14 @@ _KEYS = {  # that the time depends on, by kind
 
 @immutable
 class FailoverTime:
-    """The ``seconds`` until a VM has started elsewhere, and their parts, for the slowest node.
+    """The expected ``seconds`` until a VM has failed over, and their parts, for the slowest node.
 
     ``devices`` fence the node. ``delays`` is the most that fencing is held back on purpose.
     ``fallback`` replaces ``seconds`` if ``devices`` time out; it is None without a further level.
 
-    ``boards`` are tried first, but have lost power with the node: they fail within ``timeout``.
-    ``with_power`` replaces ``seconds`` if they keep their power. ``needs_power`` is True if only
-    boards can fence the node: all figures then assume that they have power.
+    ``boards`` (BMCs) are tried first, but have lost power with the node: they fail within
+    ``timeout``. ``with_power`` replaces ``seconds`` if they keep their power. ``needs_power`` is
+    True if only boards can fence the node: all figures then assume that they have power.
     """
 
     seconds: int
@@ -54,7 +54,7 @@ class FailoverTime:
     needs_power: bool = False
 
     def text(self) -> str:
-        """Return it as one line."""
+        """Return the expected failover time and its parts as one line."""
         title = "Expected failover after a power loss:"
         about = "up to" if self.delays else "about"
         delays = f"delays {self.delays}, " if self.delays else ""
@@ -81,7 +81,7 @@ def expected(spec: ClusterSpec) -> FailoverTime | None:
 
 
 def boards(spec: ClusterSpec) -> list[str]:
-    """Return the fence devices that lose power with their host."""
+    """Return the fence devices that lose power with their host: BMCs such as IPMI or iLO."""
     return [device.name for device in spec.fencing.devices if _BOARD.search(device.agent)]
 
 
@@ -92,11 +92,11 @@ def levels_of(spec: ClusterSpec, node: str) -> list[tuple[str, ...]]:
 
 
 def is_affected(changes: Iterable[Change]) -> bool:
-    """Return True if one of ``changes`` sets something that the time depends on."""
-    return any(_decides(change.at) for change in changes)
+    """Return True if any of ``changes`` affects the expected failover time."""
+    return any(_affects_failover(change.at) for change in changes)
 
 
-def _decides(at: Address) -> bool:
+def _affects_failover(at: Address) -> bool:
     if at.kind == PRIMITIVE and at.name.startswith("fencing-"):
         return at.key in ("", "param/pcmk_delay_base", "param/pcmk_delay_max")
     if at.kind == "cib:property":

@@ -1,8 +1,8 @@
-"""Changes for a person: one line for each thing that the pillar asks for.
+"""The short form of a plan: one line for each thing that the user changed in the pillar.
 
-A VM, a host or a resource that comes or goes is one line, whatever it takes. Any other change has
-its own line, with the old and the new value. So has a change that interrupts or destroys, unless it
-is a part of a removal and hits nothing else: the line of that removal then shows its impact.
+Adding or removing a VM, a host or a resource is one line, however many changes it takes. Any other
+change has its own line, with the old and the new value. So has a disruptive or destructive change,
+unless it is part of a removal and affects nothing else: the removal's line then shows its impact.
 """
 
 from __future__ import annotations
@@ -32,8 +32,8 @@ _BASES = ("-dlm", "-lvmlockd", "-clvmd", "-storage-watch")
 
 
 def lines(changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]) -> list[str]:
-    """Return the lines for ``changes``, in their order; ``starts`` has the hosts of new VMs."""
-    things = _Things(changes, nodes, starts)
+    """Return the summary lines for ``changes``, in order; ``starts`` maps new VMs to hosts."""
+    things = _Summarizer(changes, nodes, starts)
     impacts: dict[str, Disruption] = {}
     for line in changes:
         title = things.title(line)
@@ -54,8 +54,8 @@ def other_starts(changes: Sequence[Line], starts: Mapping[str, str]) -> list[str
     return [f"{vm} starts on {host}" for vm, host in starts.items() if vm_resource(vm) not in new]
 
 
-class _Things:
-    """Finds the line that a change belongs to."""
+class _Summarizer:
+    """Maps each change of a plan to its summary line; related changes share one line."""
 
     def __init__(
         self, changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]
@@ -82,13 +82,13 @@ class _Things:
         if self._is_new:
             self._joining = f"cluster {named[self._new_hosts[0]]}: set up on {hosts}"
         self._filesystems = {
-            Address(_word(change.new, "fstype"), _word(change.new, "device")): resource
+            Address(_parameter(change.new, "fstype"), _parameter(change.new, "device")): resource
             for change in self._changes.values()
             if (resource := _resource(change)).startswith("fs-") and change.action is Action.CREATE
         }
 
     def title(self, line: Line) -> str:
-        """Return the text of that line, without its impact."""
+        """Return the summary line for the change in ``line``, without its impact."""
         change = line.change
         is_harmless = change.disruption <= Disruption.RELOAD
         plain = replace(line, change=replace(change, disruption=Disruption.NONE))
@@ -114,7 +114,7 @@ class _Things:
             return self._joining
         if self._has(PRIMITIVE, WATCH):
             added = self._changes[Address(PRIMITIVE, WATCH)]
-            if _word(added.new, "timeout") == "0":
+            if _parameter(added.new, "timeout") == "0":
                 return "uplinks: watched; a loss is reported"
             return "uplinks: watched; a host that loses one hands its VMs over, live where possible"
         if at.key in ("", "@rsc-pattern", "param/networks"):
@@ -202,15 +202,15 @@ class _Things:
                 summary = str(domain.new).replace(" 1 disk(s)", " 1 disk").replace("(s)", "s")
                 facts = ["created" if added else "domain XML created", summary]
             facts += [f"starts on {self._starts[name]}"] if name in self._starts else []
-        elif kind == "filesystem" and _word(definition, "fstype"):
-            form, device = _word(definition, "fstype"), _word(definition, "device")
+        elif kind == "filesystem" and _parameter(definition, "fstype"):
+            form, device = _parameter(definition, "fstype"), _parameter(definition, "device")
             is_made = self._has(form, device)
             disk = f"{device} formatted with {form}" if is_made else f"{form} on {device}"
-            facts = [disk, f"mounted at {_word(definition, 'directory')}"]
+            facts = [disk, f"mounted at {_parameter(definition, 'directory')}"]
         return f"{kind} {name}: {', '.join(facts)}"
 
     def _of_hosts(self, line: Line) -> str:
-        """Return the line for what sets up a new host, or tells the others about it."""
+        """Return the line for a change that sets up a new host, or adds it to the other nodes."""
         change, at = line.change, line.change.at
         is_own = all(who in self._new_hosts for who in line.who) and (
             change.action is not Action.DELETE or at.system == "corosync.conf"
@@ -224,7 +224,7 @@ class _Things:
         return "live migration: SSH keys set up" if is_key else ""
 
     def _of_vm(self, line: Line) -> str:
-        """Return the line for a setting of a VM; that of its XML covers the running VM, too."""
+        """Return the line for a VM's setting; the same change to XML and running VM is one line."""
         change, at = line.change, line.change.at
         if at.kind == "failover":
             return f"VM {at.name}: failover test, which fences its host"
@@ -264,7 +264,7 @@ def _resource(change: Change) -> str:
 
 
 def _is_foundation(at: Address) -> bool:
-    """Return True for what every new cluster gets, whatever runs on it."""
+    """Return True if ``at`` is an object that every new cluster gets, whatever runs on it."""
     if at.system == "cib" and not at.key and f"-{at.name}".removesuffix("-clone").endswith(_BASES):
         return True
     is_lockspace = at.kind == "folder" and at.name.endswith("/.virtlockd")
@@ -275,21 +275,21 @@ def _resources(change: Change, definition: object, roles: Sequence[str]) -> Iter
     """Yield the primitives that ``change`` is about; for a constraint, those in ``roles``."""
     names = [_resource(change)]
     if change.at.kind == CONSTRAINT:
-        names = [_word(definition, role).removesuffix("-clone") for role in roles]
+        names = [_parameter(definition, role).removesuffix("-clone") for role in roles]
     for name in filter(None, names):
-        if name.startswith("up-"):  # what shows that a VM of a tier is up
+        if name.startswith("up-"):  # the resource that shows that a VM of a tier is up
             yield vm_resource(name.removeprefix("up-"))
         yield name
 
 
 def _kind(resource: str) -> tuple[str, str]:
-    """Return what the manual calls ``resource``, and its name in the pillar."""
+    """Return the kind of ``resource`` in the user's terms, such as "VM", and its pillar name."""
     prefix, _, name = resource.partition("-")
     kinds = {"vm": "VM", "fs": "filesystem", "fencing": "fence device"}
     return (kinds[prefix], name) if name and prefix in kinds else ("resource", resource)
 
 
-def _word(definition: object, key: str) -> str:
+def _parameter(definition: object, key: str) -> str:
     """Return the value of ``key=value`` in the definition of a resource or constraint."""
     found = re.search(rf"(?:^| ){key}=(\S+)", str(definition))
     return found[1] if found else ""

@@ -1,4 +1,4 @@
-"""The plan of a cluster for people and for programs."""
+"""A deployment's plan as plain data for programs, and as text for users."""
 
 from __future__ import annotations
 
@@ -38,16 +38,16 @@ def of_plan(
     """Return plain data of ``plan`` for the cluster of ``nodes``.
 
     Keys: ``result`` (whether a deployment would begin), ``changes`` (count), ``changed`` (a line
-    for each, with old and new value and what it costs), ``plan`` (the same as data: ``nodes``,
+    for each, with old and new value and its disruption), ``plan`` (the same as data: ``nodes``,
     action, address, old, new, disruption, hits), ``refused`` (the lines that need permission) and
     ``permission`` (how to give it), ``impact`` (a sentence for each host that is fenced and each VM
-    that is away), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change when
-    they next start), ``later`` (what is known only when something before it was done), and what is
-    handed over: ``problems`` (why it is refused), ``health`` (what is wrong with the cluster now),
-    their ``problem_codes`` and ``health_codes`` in the same order, ``notes``, ``kept``, ``running``
-    (values in use that only a restart changes).
-    No start is promised for the VMs that are ``unsure``. ``failover_time`` is the ``FailoverTime``
-    of ``cluster``. ``outline`` is internal, and may change in any release.
+    that is interrupted), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change
+    when they next start), ``later`` (parts that can be planned only after earlier steps), and the
+    arguments ``problems`` (why it is refused), ``health`` (the cluster's current problems), their
+    ``problem_codes`` and ``health_codes`` in the same order, ``notes``, ``kept``, ``running``
+    (values in use that only a restart changes). No start is promised for the VMs that are
+    ``unsure``. ``failover_time`` is the ``FailoverTime`` of ``cluster``. ``outline`` is internal,
+    and may change in any release.
     """
     hosts = {
         printable.line(vm): printable.line(", ".join(after))
@@ -93,7 +93,7 @@ def effects(data: Mapping[str, Any]) -> list[str]:
 
 
 def for_report(data: Mapping[str, Any], cluster: ClusterSpec) -> dict[str, Any]:
-    """Return what the report of a run needs to name the changes as the plan in ``data`` does."""
+    """Return the node names and cluster-level addresses that a run's report takes from the plan."""
     return {
         "nodes": {node.minion_id: node.name for node in cluster.nodes},
         "once": [item["address"] for item in data["plan"] if CLUSTER in item["nodes"]],
@@ -101,7 +101,7 @@ def for_report(data: Mapping[str, Any], cluster: ClusterSpec) -> dict[str, Any]:
 
 
 def text(data: Mapping[str, Any], *, details: bool = False) -> str:
-    """Return the data of ``of_plan`` for a person; what needs permission comes last.
+    """Format the result of ``of_plan`` for the user; changes that need permission come last.
 
     A plan with ``problems`` is incomplete, so only the ``refusal`` is shown. With ``details``,
     each change has a line of its own.
@@ -127,7 +127,7 @@ def refusal(data: Mapping[str, Any], *, details: bool = False) -> str:
 
 
 def remarks(data: Mapping[str, Any], *, details: bool) -> list[str]:
-    """Return the lines for ``kept`` and ``notes`` of a plan or a report."""
+    """Return the lines for the unmanaged objects (``kept``) and ``notes`` of a plan or report."""
     notes = [f"note: {note}" for note in data["notes"] if details or not _PROVEN.match(note)]
     return [*_section("Not in the pillar, but kept in the cluster:", data["kept"]), *notes]
 

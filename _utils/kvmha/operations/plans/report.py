@@ -17,27 +17,27 @@ from kvmha.stack.history.failover_result import FailoverResult
 
 # States whose ID would read as the opposite of their failure.
 _PLANNING = ("kvmha.spec_valid", "kvmha.planned")
-# States of nodes whose notes report a change's pauses or leftovers.
+# Node states whose notes go into the report: they mention pauses or leftovers.
 _NOTING = ("libvirt_disk.", "kvmha_maintenance.nodes_forgotten", "pacemaker.vm_absent")
 _SKIPPED = ("One or more requisite failed", "State was not run because")
 
 
 def function_of(tag: str) -> str:
-    """Return the function of the state whose result has the key ``tag``: ``kvmha.stage``."""
+    """Return the state function, such as ``kvmha.stage``, in the key ``tag`` of a Salt result."""
     parts = tag.split("_|-")
     return f"{parts[0]}.{parts[-1]}"
 
 
 def is_skipped(state: Mapping[str, Any]) -> bool:
-    """Tell whether a state was not run: one before it failed, or found nothing to do.
+    """Return True if Salt skipped ``state`` because a requisite failed or had no changes.
 
-    Salt 3006 tells the first by its comment only.
+    Salt 3006 shows a failed requisite only in the comment.
     """
     return str(state.get("comment", "")).startswith(_SKIPPED)
 
 
 def of_preview(plan: Mapping[str, Any], *, seconds: float) -> dict[str, Any]:
-    """Return ``plan``, or the ``problems`` in its place, with the keys of a report."""
+    """Return a preview's ``plan``, which may have only ``problems``, in the form of a report."""
     return {
         "result": False,
         "test": True,
@@ -130,7 +130,7 @@ def _refusal(ordered: list[tuple[str, Any]]) -> str:
 
 
 def _pending(plans: list[Plan]) -> list[str]:
-    """Return the VMs that run on as they were, without those that the cluster restarted."""
+    """Return the VMs whose changes await a restart, except those that the cluster restarted."""
     restarted = {
         name
         for plan in plans
@@ -143,7 +143,7 @@ def _pending(plans: list[Plan]) -> list[str]:
 
 
 def _notes(state: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the notes of the master's states, those of the nodes' in _NOTING, and advice."""
+    """Yield the notes of a master state, and its nodes' advice and notes (see ``_NOTING``)."""
     yield from state.get("plan", {}).get("notes", ())
     changes = state.get("changes") or {}
     for results in changes["ret"].values() if changes.get("out") == "highstate" else ():
@@ -154,7 +154,7 @@ def _notes(state: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _stages(ordered: list[tuple[str, Any]]) -> list[dict[str, Any]]:
-    """A stage lasts as long as its states, from its mark to the next."""
+    """Return each stage's name and seconds: the sum of its states up to the next stage marker."""
     stages: list[dict[str, Any]] = []
     for tag, state in ordered:
         if is_skipped(state):
@@ -171,19 +171,19 @@ def _stages(ordered: list[tuple[str, Any]]) -> list[dict[str, Any]]:
 def _parts(
     state: Mapping[str, Any], nodes: Mapping[str, str], once: Collection[str]
 ) -> Iterator[Part]:
-    """Yield each change in ``state`` under the name of its owner in the plan.
+    """Yield each change in ``state`` as a ``Part``, owned by a node, the cluster or the master.
 
     ``nodes`` are the names by minion ID; ``once`` has the addresses planned for the whole cluster.
     """
-    for minion, change in _made(state):
+    for minion, change in _changes_by_minion(state):
         by_master = minion is None and change.at.system != "master"
         is_once = by_master or change.address in once or change.at.system == "cib"
         name = "master" if minion is None else nodes.get(minion, minion)
         yield Part({CLUSTER if is_once else name: Plan((change,))})
 
 
-def _made(state: Mapping[str, Any]) -> Iterator[tuple[str | None, Change]]:
-    """Yield each change in ``state`` after the minion that made it; None stands for the master."""
+def _changes_by_minion(state: Mapping[str, Any]) -> Iterator[tuple[str | None, Change]]:
+    """Yield (minion ID, change) for each change in ``state``; the ID is None for the master."""
     of_nodes = [
         (minion, change)
         for minion, plan in state.get("of_nodes", {}).items()
@@ -209,7 +209,7 @@ def _changes(result: Mapping[str, Any]) -> Iterator[Change]:
 
 
 def _results(state: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """Yield the results in ``state``: that of ``states_applied`` carries those of its nodes."""
+    """Yield (minion ID, result) for the node states nested in ``state``, else ("master", state)."""
     changes = state.get("changes") or {}
     if changes.get("out") != "highstate":
         yield "master", state
@@ -220,7 +220,7 @@ def _results(state: Mapping[str, Any]) -> Iterator[tuple[str, Mapping[str, Any]]
 
 
 def failures(state: Mapping[str, Any]) -> Iterator[str]:
-    """Yield why a state of the master has failed, on each node where it ran states."""
+    """Yield the errors of a failed orchestration state, by node if it ran states on nodes."""
     if state["result"] is not False or is_skipped(state):
         return
     nested = [

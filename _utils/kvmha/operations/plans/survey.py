@@ -18,7 +18,7 @@ from kvmha.stack.stages.steps import NodeStep
 
 @immutable
 class StepPlan:
-    """A step's plan, or the disks that it waits for (``later``), or why there is none."""
+    """A node's plan for one step, or why it has none: unreadable disks (``later``) or an error."""
 
     plan: Plan = field(default_factory=Plan)
     later: str | None = None
@@ -28,10 +28,11 @@ class StepPlan:
 
 @immutable
 class Answer(HostFacts):
-    """A node that ``is_able`` plans for the cluster. ``code`` is the fingerprint of its library.
+    """One node's response to a survey: its host facts, its status and its plans.
 
-    ``plans`` are by the ID of their step, and omit the empty ones. ``is_recorded`` means that the
-    record of the host's hardware was checked, and is current.
+    ``is_able`` means that it is the leader, and also plans the steps that run once for the cluster.
+    ``code`` is the fingerprint of its library. ``plans`` are by step ID, and omit the empty ones.
+    ``is_recorded`` means that the record of the host's hardware was checked, and is current.
     """
 
     _: KW_ONLY
@@ -57,9 +58,10 @@ Answers = Mapping[str, Answer]
 
 @immutable
 class Survey:
-    """Each node that was asked has one of the ``answers``, or one of the ``failures``.
+    """The facts and plans collected from the nodes before a deployment.
 
-    ``window`` are the seconds within which all answered.
+    Each queried node is in either ``answers`` or ``failures``. ``window`` is the number of seconds
+    within which all responded.
     """
 
     answers: Answers
@@ -82,7 +84,7 @@ class Survey:
 
 
 def answer_of(steps: Sequence[NodeStep], report: Mapping[str, Any]) -> Answer:
-    """Return a node's own ``report``, which has the plain results of Salt's functions, typed."""
+    """Convert a node's ``report``, the plain results of Salt's functions, into an ``Answer``."""
     pairs = zip(steps, report["plans"], strict=True)
     return from_dict(
         Answer,

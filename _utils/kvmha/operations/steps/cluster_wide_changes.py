@@ -1,4 +1,4 @@
-"""A node's part in changes that all nodes take at the same moment: finding and making them."""
+"""Node functions that plan and apply the changes which all nodes must make at the same time."""
 
 from __future__ import annotations
 
@@ -54,23 +54,23 @@ def add_journals(here: NodeContext, filesystem: str) -> None:
 
 @acts
 def write_storage(here: NodeContext, addresses: Collection[str]) -> None:
-    """Run ``change_storage`` for the changes at ``addresses``."""
+    """Apply the cluster-wide changes at ``addresses`` that need all resources stopped."""
     change_storage(here.runner, fitted(here), addresses)
 
 
 @acts
 def write_disks(here: NodeContext, addresses: Collection[str]) -> None:
-    """Run ``change_disks`` for the changes at ``addresses``."""
+    """Apply the cluster-wide changes at ``addresses`` that need the cluster services stopped."""
     change_disks(here.runner, fitted(here), addresses)
 
 
 def fitted(here: NodeContext) -> ClusterSpec:
-    """Return the cluster with the defaults of the installed corosync."""
+    """Return the cluster spec, adjusted to the defaults of the installed corosync version."""
     return corosync.fitted(here.runner, here.cluster, here.minion.grains)
 
 
 def plan(runner: Runner, spec: ClusterSpec, key: str | None) -> Plan:
-    """Return such changes, as far as this node sees them; none unless its corosync runs.
+    """Return the cluster-wide changes that this node detects; none if corosync is not running.
 
     Raises Refused for a setting that cannot be changed.
     """
@@ -92,7 +92,7 @@ def _of_corosync(
     text = files.read(corosync.CONF)
     written = running if text is None else corosync_conf.parse(text)
     desired = corosync_desired.build(spec, written)
-    changes = list(filter(_takes_all, cluster_wide.to_come(written, running, desired)))
+    changes = list(filter(_needs_all_nodes, cluster_wide.to_come(written, running, desired)))
     changes += [
         item for item in node_key.plan_authkey(runner, spec, key).changes if item.disruption
     ]
@@ -102,7 +102,7 @@ def _of_corosync(
         yield Change(Action.RUN, SWITCH, None, text, STOP)
 
 
-def _takes_all(change: Change) -> bool:
+def _needs_all_nodes(change: Change) -> bool:
     if re.search(r"\.ring\d_addr$", change.address) and lockspaces.locks_over() == "sctp":
         return True  # DLM reads the addresses of a node once
     is_stop = change.disruption is STOP and not diff.is_departure(change)
@@ -110,12 +110,12 @@ def _takes_all(change: Change) -> bool:
 
 
 def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
-    """Yield the headers with other timeouts, of disks that sbd of this node uses."""
+    """Yield a change for each SBD disk in use here whose header timeouts differ from the pillar."""
     used, wanted = watched() or (), desired_sbd.header(spec)
     for disk in (
         disk for disk in spec.fencing.disks if disk in used and "sbd" not in spec.as_found
     ):
-        with suppress(KvmhaError, OSError):  # the plan of the disks tells
+        with suppress(KvmhaError, OSError):  # the step for the SBD disks reports it
             if (timeouts := sbd.read_disk(disk)[0].timeouts) != wanted:
                 yield Change(Action.UPDATE, f"sbd:{disk}:header", str(timeouts), str(wanted), STOP)
 
@@ -157,7 +157,7 @@ def _of_name(spec: ClusterSpec, old: str) -> Iterator[Change]:
 
 
 def change_storage(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) -> None:
-    """Make those of the planned changes that need a running cluster with all resources stopped."""
+    """Apply the changes at ``addresses`` that need a running cluster with all resources stopped."""
     if active := [item["id"] for item in pacemaker.status(runner)["resources"] if item["nodes"]]:
         raise Refused(f"{', '.join(active)} did not stop", hint="salt-run kvmha.status")
     if "corosync.conf:totem.cluster_name" in addresses:  # Pacemaker copies it only once
@@ -183,7 +183,10 @@ def _set_protocol(spec: ClusterSpec, root: Any) -> None:
 
 
 def _add_slots(runner: Runner, spec: ClusterSpec, item: Filesystem) -> None:
-    """tunefs.ocfs2 asks DLM whether anybody has it mounted, so that runs here for a moment."""
+    """Add node slots to the OCFS2 filesystem ``item``.
+
+    DLM is started here briefly, because tunefs.ocfs2 uses it to check that no node has a mount.
+    """
 
     def locks(verb: str) -> None:
         if spec.storage.needs_dlm(item):
@@ -199,7 +202,10 @@ def _add_slots(runner: Runner, spec: ClusterSpec, item: Filesystem) -> None:
 
 
 def change_disks(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) -> None:
-    """Make those that need the cluster services of all nodes stopped, unless they are done."""
+    """Rewrite the SBD headers and on-disk cluster names at ``addresses``, unless that is done.
+
+    The cluster services of all nodes must be stopped.
+    """
     if corosync.is_running(runner) or not services.is_masked("corosync"):
         raise Refused("the cluster services of this node are not stopped and masked")
     for disk in spec.fencing.disks:
@@ -213,7 +219,10 @@ def change_disks(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) 
 
 
 def _new_header(runner: Runner, spec: ClusterSpec, disk: str) -> None:
-    """Each node gets its slot again at once: one that fails to start has to be fenced."""
+    """Recreate the SBD header of ``disk`` if its timeouts differ, and allocate all slots.
+
+    Each node needs its slot at once, since one that fails to start has to be fenced.
+    """
     header, slots = sbd.read_disk(disk)
     if header.timeouts != desired_sbd.header(spec):
         sbd.create(runner, disk, desired_sbd.header(spec))

@@ -17,11 +17,11 @@ from kvmha.operations.plans.survey import Answers
 
 def can_begin(spec: ClusterSpec, hosts: Answers) -> bool:
     """Return True if a deployment can give all VMs their leases without a restart."""
-    return _is_our_choice(spec, hosts) and not (_obstacle(spec, hosts) or _delay(spec, hosts))
+    return _is_automatic(spec, hosts) and not (_obstacle(spec, hosts) or _delay(spec, hosts))
 
 
 def problems(spec: ClusterSpec, hosts: Answers) -> list[Problem]:
-    """Return the VMs that only leases can keep from running twice, if there can be none."""
+    """Return a problem if VMs need disk leases against running twice, but cannot have them."""
     vms = [vm.name for vm in spec.vms if _needs_leases(spec, vm)]
     if not (vms and _lacks_leases(spec, hosts) and (obstacle := _obstacle(spec, hosts))):
         return []
@@ -34,7 +34,7 @@ def problems(spec: ClusterSpec, hosts: Answers) -> list[Problem]:
 
 
 def notes(spec: ClusterSpec, hosts: Answers) -> list[str]:
-    """Return why this deployment does not switch on the leases that the cluster awaits."""
+    """Return a note on why this deployment does not enable the default disk leases yet."""
     if not _lacks_leases(spec, hosts):
         return []
     if obstacle := _obstacle(spec, hosts):
@@ -43,17 +43,21 @@ def notes(spec: ClusterSpec, hosts: Answers) -> list[str]:
     return [f"disk leases begin with the next deployment: {delay}"] if delay else []
 
 
-def _is_our_choice(spec: ClusterSpec, hosts: Answers) -> bool:
+def _is_automatic(spec: ClusterSpec, hosts: Answers) -> bool:
     is_open = spec.libvirt.locking == "auto" and "libvirt" not in spec.as_found
     return is_open and bool(hosts) and all(host.accepts_leases for host in hosts.values())
 
 
 def _lacks_leases(spec: ClusterSpec, hosts: Answers) -> bool:
-    return _is_our_choice(spec, hosts) and not any(host.leases for host in hosts.values())
+    return _is_automatic(spec, hosts) and not any(host.leases for host in hosts.values())
 
 
 def _obstacle(spec: ClusterSpec, hosts: Answers) -> Problem | None:
-    """A VM outside the cluster would end whenever its host unmounts the lockspace."""
+    """Return the problem that prevents disk leases, if any.
+
+    They need a filesystem with cluster-wide locks, and no VMs outside the pillar: such a VM would
+    be killed whenever its host unmounts the lockspace.
+    """
     if not spec.storage.lease_filesystems:
         hint = "add GFS2, or OCFS2 with the pcmk stack, to storage.filesystems"
         return Problem("libvirt.locking", "no filesystem has cluster-wide locks", hint)
@@ -66,7 +70,10 @@ def _obstacle(spec: ClusterSpec, hosts: Answers) -> Problem | None:
 
 
 def _delay(spec: ClusterSpec, hosts: Answers) -> str:
-    """libvirt is configured before filesystems are mounted, and a lease needs its filesystem."""
+    """Return why leases must wait for the next deployment; empty if they can begin in this one.
+
+    libvirt is configured before filesystems are mounted, and a lease needs its filesystem.
+    """
     filesystem = spec.default_lockspace
     if filesystem is None or not _may_have_vms(spec, hosts):
         return ""
@@ -91,7 +98,10 @@ def _is_mounted(filesystem: Filesystem, hosts: Answers) -> bool:
 
 
 def _needs_leases(spec: ClusterSpec, vm: Vm) -> bool:
-    """QEMU locks an image file by itself. Its lock on a block device is local to the host."""
+    """Return True if ``vm`` can fail over and has only block devices as disks.
+
+    QEMU locks an image file by itself, but its lock on a block device is local to the host.
+    """
     in_domain = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
     sources = (disk.source for disk in in_domain if not (disk.readonly or disk.device == "cdrom"))
     are_block = [disk.is_block for disk in vm.disks] + [bool(it.dev) for it in sources if it]

@@ -1,4 +1,4 @@
-"""Which rows of the table a deployment runs, and on which nodes: decided from its plan."""
+"""Select from a deployment's plan which steps have to run, and on which nodes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from kvmha.stack.stages.steps import Cause, Kind, NodeSls, NodeStep, Trigger
 
 
 def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:
-    """Return a run of all rows, except those that are foreseen to have no work."""
+    """Select all steps, except those whose empty plan is reliable (``is_foreseen``)."""
 
     def is_idle(row: NodeSls | MasterStep) -> bool:
         steps = row.steps if isinstance(row, NodeSls) else (row,)
@@ -36,7 +36,7 @@ def due(
     leader: str,
     recorded: Collection[str],
 ) -> Due:
-    """Return the rows that have to run, by the ``parts`` of the plan under their IDs.
+    """Select the steps that have to run, and their nodes; ``parts`` is step ID -> its plans.
 
     Everything runs unless each node in service is a member with quorum, and after a change that
     ``affects_all``: the plan cannot know all that follows from those. ``recorded`` are the nodes
@@ -100,7 +100,10 @@ def due(
 def _settled(
     table: Sequence[Stage], running: Collection[str], changing: Sequence[NodeStep | MasterStep]
 ) -> frozenset[str]:
-    """Return the steps that a change of VMs alone cannot affect: earlier ones, and other VMs'."""
+    """Return the IDs of the steps that need no final check, if the run changes only VMs.
+
+    These are the steps of all stages except ``vms``, and those of unchanged VMs.
+    """
     others = {step.id for stage in table if stage.name != "vms" for step in _steps(stage)}
     if not others.isdisjoint([*running, *(step.id for step in changing)]):
         return frozenset()

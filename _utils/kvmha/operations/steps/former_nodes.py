@@ -1,4 +1,4 @@
-"""A node that left the pillar: it gives up its configuration, and the others forget it."""
+"""Removal of a node that left the pillar: from the host itself, and from Pacemaker and SBD."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 
 @immutable
 class Departure:
-    """The ``plan`` of a host that leaves, and its facts, which no snapshot has any more.
+    """The removal ``plan`` of a host, with its facts, since snapshots omit former nodes.
 
     ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
     """
@@ -71,7 +71,10 @@ def plan_departure(minion: Minion, cluster: str) -> Departure:
 
 @acts
 def depart(minion: Minion, cluster: str, expect: str | None, migration_user: str) -> Plan:
-    """Apply that plan, whose digest is ``expect``; Refused while resources are active here."""
+    """Remove this host from ``cluster``; ``expect`` is the digest of ``plan_departure``'s plan.
+
+    Raises Refused while resources are active here.
+    """
     todo = plan_leave(cluster, platform.node())
     todo.carry_out(expect, lambda: leave(minion.runner, todo.base, migration_user))
     return todo
@@ -101,7 +104,10 @@ def paused(runner: Runner) -> list[str]:
 
 
 def leave(runner: Runner, name: str, migration_user: str = "") -> None:
-    """Stop the cluster here for good. corosync.conf goes last: by it the next run continues."""
+    """Stop and disable the cluster services of this host, and delete their configuration.
+
+    corosync.conf is deleted last, so that the next run continues an interrupted removal.
+    """
     cluster_services.refuse_reset(name)  # before the expected votes change
     _keep_quorum(runner, name)
     cluster_services.stop(runner, name)
@@ -139,7 +145,7 @@ def _end_trust(runner: Runner, user: str) -> None:
 
 
 def _keep_quorum(runner: Runner, name: str) -> None:
-    """Where the others would lose quorum, stop counting the nodes that left before this one."""
+    """Lower the expected votes if the others would otherwise lose quorum when ``name`` leaves."""
     nodes = corosync_conf.nodes(corosync_conf.parse(files.read(corosync.CONF) or ""))
     own = sum(int(node.get("quorum_votes") or 1) for node in nodes if node.get("name") == name)
     quorum = corosync.quorum(runner)
@@ -162,7 +168,7 @@ def _keep_quorum(runner: Runner, name: str) -> None:
 
 @looks
 def former_ids(here: NodeContext) -> dict[str, str]:
-    """Return name -> id of the nodes that Pacemaker has, and the pillar has not."""
+    """Return name -> ID of the nodes that are in Pacemaker but not in the pillar."""
     return {node.get("uname"): node.get("id") for node in _former(here.runner, here.cluster)}
 
 
@@ -171,7 +177,9 @@ def plan_forget(runner: Runner, spec: ClusterSpec) -> Plan:
     changes = []
     for node in _former(runner, spec):
         name = node.get("uname")
-        changes += [Change(Action.DELETE, address(item), f"for {name}") for item in _about(node)]
+        changes += [
+            Change(Action.DELETE, address(item), f"for {name}") for item in _references_to(node)
+        ]
         changes.append(Change(Action.DELETE, f"{NODE}{name}", node.get("id")))
         text = "free it, unless Pacemaker's controller keeps the node"
         slots = (f"sbd:{disk}:slot[{name}]" for disk in _slots_of(spec, name))
@@ -180,7 +188,7 @@ def plan_forget(runner: Runner, spec: ClusterSpec) -> Plan:
 
 
 def forget(runner: Runner, spec: ClusterSpec) -> None:
-    """Apply ``plan_forget``.
+    """Remove the former nodes from Pacemaker and from SBD's disks, as ``plan_forget`` planned.
 
     Raises Refused unless the cluster has quorum and knows that these nodes are down. A cluster that
     has just started fences them first: that is waited for, up to ``deadlines.membership``.
@@ -201,7 +209,7 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
             raise Refused(f"{name} is not known to be down", hint="salt-run kvmha.plan")
     for node in former:
         name = node.get("uname")
-        transition(runner, plain(runner, f"forget {name}", partial(_delete_about, name)))
+        transition(runner, plain(runner, f"forget {name}", partial(_delete_references, name)))
         runner.run(["crm_node", "--force", "--remove", name])
         if not _is_remembered(runner, name):
             for disk in _slots_of(spec, name):
@@ -210,7 +218,7 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def as_done(runner: Runner, todo: Plan) -> Plan:
-    """Return ``todo`` as ``forget`` has carried it out: a slot that stays is a note."""
+    """Return the result of ``forget``: ``todo``, with a note in place of each SBD slot it kept."""
     removed = (c.address.removeprefix(NODE) for c in todo.changes if c.address.startswith(NODE))
     kept = [name for name in removed if _is_remembered(runner, name)]
     slots = tuple(f":slot[{name}]" for name in kept)
@@ -223,7 +231,7 @@ def as_done(runner: Runner, todo: Plan) -> Plan:
 
 
 def _is_remembered(runner: Runner, name: str) -> bool:
-    """Tell whether Pacemaker's controller keeps a removed node, as that of 2.1.5 was seen to.
+    """Return True if Pacemaker's controller still lists a removed node, as 2.1.5 was seen to.
 
     The next DC then writes it into the CIB again, and a cold start has to fence it: without its
     slot that fails, and no VM starts.
@@ -242,19 +250,19 @@ def _former(runner: Runner, spec: ClusterSpec) -> list[Any]:
     ]
 
 
-def _delete_about(name: str, root: Any) -> None:
+def _delete_references(name: str, root: Any) -> None:
     for node in root.xpath("configuration/nodes/node[@uname=$name]", name=name):
-        for item in _about(node):
+        for item in _references_to(node):
             item.getparent().remove(item)
 
 
-def _about(node: Any) -> list[Any]:
+def _references_to(node: Any) -> list[Any]:
     path = "../../constraints/rsc_location[@node=$name] | ../../fencing-topology/*[@target=$name]"
     return list(node.xpath(path, name=node.get("uname")))
 
 
 def _slots_of(spec: ClusterSpec, name: str) -> list[str]:
-    """Return the disks with a slot of ``name``; the status tells of those that cannot be read."""
+    """Return the SBD disks with a slot for ``name``; unreadable ones are left to the status."""
     disks = []
     for disk in spec.fencing.disks:
         with suppress(KvmhaError):

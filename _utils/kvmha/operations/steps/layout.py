@@ -19,7 +19,10 @@ from kvmha.stack.pillar.document import PLANNED
 def node_layout(
     spec: ClusterSpec | None, name: str, opts: Mapping[str, Any], pillar: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Return ``kvmha.layout`` for the SLS ``name``; ``spec`` is None if the pillar is invalid."""
+    """Return the data to render the SLS ``name`` with; ``spec`` is None for an invalid pillar.
+
+    This is the result of ``kvmha.layout``.
+    """
     if spec is None:
         own = {"valid": False, "first": False, "held": False, "awaited": []}
         return own | {"states": sls.of_invalid_pillar(name) if name else {}}
@@ -38,7 +41,7 @@ def node_layout(
 
 
 def highstate_leader(spec: ClusterSpec) -> str:
-    """Return the leader where no master names one.
+    """Return the node that runs the cluster-level steps of a highstate, where no master picks one.
 
     Every node counts as online: in a new cluster, one that has not joined yet may be about to
     format the disks.

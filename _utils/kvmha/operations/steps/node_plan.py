@@ -58,7 +58,8 @@ _WRITTEN = ("/etc", "/etc/corosync", "/var/lib", "/var/lib/pacemaker", "/var/cac
 def survey(minion: Minion, locking: str = "", only: frozenset[str] | None = None) -> Answer:
     """Return this node's facts and plans. ``locking`` replaces ``libvirt.locking``.
 
-    The plan that ends a run has ``only`` the steps with these IDs, and nothing for a preview.
+    The final check of a run passes ``only``, the IDs of the steps to plan. Data that only a preview
+    needs is then left out.
     """
     cluster, data = report(minion, minion.digest or None, locking, only)
     return answer_of(steps(cluster), data)
@@ -138,7 +139,7 @@ def _report(
 
 
 def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
-    """Check the record of this host's hardware, if a new VM will need it."""
+    """Return True if a new VM needs the record of this host's hardware, and it is current."""
     crm = known(observed.crm)
     has_new = (
         crm and crm.running and any(vm.resource not in crm.resources for vm in here.cluster.vms)
@@ -178,7 +179,7 @@ def _guarded(context: StepContext, read: Callable[[StepContext], Any]) -> Any:
 def host_facts(
     runner: Runner, cluster: ClusterSpec, platform: Platform, minion: str
 ) -> dict[str, Any]:
-    """Return the facts of this host on which a cluster depends, without looking into disks."""
+    """Return the facts of this host on which a cluster depends, without reading disk contents."""
     lacking = unavailable(platform, cluster, storage_platform.tolerated(platform, cluster))
     over_links = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
     untagged = vlans.problems(runner, cluster, cluster.vms, minion)
@@ -201,7 +202,7 @@ def host_facts(
 
 
 def missing_disks(cluster: ClusterSpec, facts: Mapping[str, Any]) -> set[str]:
-    """Return the disks that are not there. A running SBD does without one: the others are read."""
+    """Return the missing disks, except SBD's while it runs: it can use the remaining ones."""
     gone = {disk for disk, device in facts["devices"].items() if device["kind"] == "missing"}
     return gone - set(cluster.fencing.disks if facts["sbd_runs"] and not facts["pending"] else ())
 
@@ -212,7 +213,7 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
         return [], []
     listed, notes = crm.resources, []
     for vm in cluster.vms:
-        with suppress(KvmhaError, OSError):  # its plan tells
+        with suppress(KvmhaError, OSError):  # the VM's own plan reports it
             notes += not_done(cluster, vm, runs=bool(listed.get(vm.resource)))
             if listed and vm.resource not in listed and files.read(xml_path(cluster, vm)):
                 notes.append(f"{vm.name} reuses its existing disks in {cluster.folder_of(vm)}")
@@ -224,8 +225,8 @@ def on_storage(cluster: ClusterSpec, observed: ObservedNode) -> tuple[list[str],
 class StepPlanner:
     """Plans the steps of ``cluster`` with their handlers.
 
-    ``gone`` are the disks that are not there. ``frozen`` are the filesystems that do not answer,
-    as without quorum: a read would never end.
+    ``gone`` are the missing disks. ``frozen`` are the filesystems on which a read would block
+    indefinitely, for example without quorum.
     """
 
     context: StepContext
@@ -250,11 +251,11 @@ class StepPlanner:
             return (
                 self._of_vm(step.arguments["vm"], planned) if step.kind is Kind.DOMAIN else planned
             )
-        except Exception as error:  # the master tells all of them at once
+        except Exception as error:  # the master reports all errors together
             return {"error": str(error), "is_refused": is_refusal(error)}
 
     def _of_vm(self, name: str, planned: dict[str, Any]) -> dict[str, Any]:
-        """Drop the permissions of other VMs; add an error for images that the master lacks."""
+        """Drop other VMs' permissions from a VM's plan; add an error for missing source images."""
         allow = planned["allow"]
         planned["allow"] = {key: allow[key] for key in ("all", name) if key in allow}
         new = " ".join(str(change["new"]) for change in planned["changes"])

@@ -1,4 +1,4 @@
-"""One step of the table, planned and applied by node calls instead of a state run."""
+"""Plan and apply a single deployment step by node calls instead of a state run."""
 
 from __future__ import annotations
 

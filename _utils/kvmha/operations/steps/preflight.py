@@ -1,4 +1,4 @@
-"""Before anything is touched: are these the hosts, disks and clocks that the pillar means?"""
+"""The checks before a deployment: do the hosts, disks and clocks match the pillar?"""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ Hosts = Mapping[str, HostFacts]
 
 
 def check(spec: ClusterSpec, hosts: Hosts, *, window: float) -> list[Problem]:
-    """Return everything about ``hosts`` that speaks against starting.
+    """Return the problems of ``hosts`` that prevent a deployment.
 
-    ``window`` are the seconds within which all answered: clocks that differ by less than that
-    cannot be told apart.
+    ``window`` is the number of seconds within which all hosts responded. A smaller difference
+    between their clocks cannot be detected.
     """
     nodes = (node for node in spec.nodes if node.name in hosts)
     return [
@@ -40,7 +40,7 @@ def check(spec: ClusterSpec, hosts: Hosts, *, window: float) -> list[Problem]:
 
 
 def notes(spec: ClusterSpec, hosts: Hosts, snapshot: Snapshot | None = None) -> list[str]:
-    """Return what is worth knowing before starting, and does not speak against it."""
+    """Return the warnings and notes about ``hosts`` that do not prevent a deployment."""
     gone = [
         f"{node}: has no {path}; SBD keeps working without it" for node, path in spared(spec, hosts)
     ]
@@ -56,7 +56,7 @@ def notes(spec: ClusterSpec, hosts: Hosts, snapshot: Snapshot | None = None) -> 
 
 
 def other_version(node: str, minion: str, text: str) -> Problem:
-    """Return the problem of a node that a sync has left with another version of kvmha."""
+    """Return the problem for a node that still has another version of kvmha after a sync."""
     hint = "run salt-run saltutil.sync_all, and upgrade any copy installed with pip"
     if is_managed_server():
         hint = f"salt {minion} saltutil.sync_all, then restart its minion"
@@ -123,7 +123,7 @@ def _watchdog(spec: ClusterSpec, host: HostFacts) -> Iterator[tuple[str, str]]:
 
 
 def _corosync(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
-    """Nodes of one cluster speak one version, and it can do what the pillar says."""
+    """Return problems if the nodes' corosync versions differ, or do not support the pillar."""
     versions = {host.corosync for host in hosts.values()}
     if len(versions) > 1:
         listed = ", ".join(f"{node} has {host.corosync}" for node, host in hosts.items())

@@ -21,9 +21,10 @@ _JOINING = 1800  # seconds; the nodes of a new cluster start their highstates wh
 
 @immutable
 class Node:
-    """The node that renders. ``awaits_disks``: this is a preview before its login to the SAN.
+    """The node for which an SLS is rendered.
 
-    In a deployment that skips steps, ``due`` has the nodes that run a step under its ID.
+    ``awaits_disks`` is True in a preview before its login to the SAN. In a deployment that skips
+    steps, ``due`` is step ID -> the nodes that run it.
     """
 
     name: str
@@ -33,7 +34,7 @@ class Node:
     due: Mapping[str, Sequence[str]] | None = None
 
     def steps(self, row: NodeSls) -> list[NodeStep]:
-        """Return the steps of ``row`` that it runs."""
+        """Return the steps of ``row`` that this node runs."""
         return [
             step
             for step in row.steps
@@ -44,7 +45,10 @@ class Node:
 
 
 def orchestration(spec: ClusterSpec, allow: object) -> High:
-    """Return ``kvmha.orch.apply``: each state requires the one before. Nodes get ``allow``."""
+    """Return the high data of ``kvmha.orch.apply``, in which each state requires the previous one.
+
+    ``allow`` is passed to the nodes.
+    """
     minions = [node.minion_id for node in spec.nodes]
     listed: list[tuple[str, str, Mapping[str, Any]]] = []
     for stage in stages(spec):
@@ -68,7 +72,7 @@ def orchestration(spec: ClusterSpec, allow: object) -> High:
 
 
 def of_node(spec: ClusterSpec, node: Node, name: str) -> High:
-    """Return the SLS ``name``, such as ``kvmha.node.vms``."""
+    """Return the high data of the SLS ``name``, such as ``kvmha.node.vms``, for ``node``."""
     table = [row for stage in stages(spec) for row in stage.rows if isinstance(row, NodeSls)]
     if name == HIGHSTATE:
         own = [row for row in table if row.is_used and (not row.is_once or node.is_leader())]
@@ -80,7 +84,7 @@ def of_node(spec: ClusterSpec, node: Node, name: str) -> High:
 
 
 def of_invalid_pillar(name: str) -> High:
-    """Return the SLS ``name`` for a pillar with mistakes: one state, which names them."""
+    """Return the SLS ``name`` for an invalid pillar: a single state that reports the errors."""
     packages = f"{HIGHSTATE}.packages"
     if name == HIGHSTATE:
         return {"include": [packages]}

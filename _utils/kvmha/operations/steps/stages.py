@@ -22,7 +22,7 @@ VALIDATED = "The cluster is validated"
 
 
 class MasterPlanner(Protocol):
-    """Plans the master's rows. The nodes read this table too, and must not import that code."""
+    """The interface that plans the master's steps. Nodes must not import its implementation."""
 
     def former_nodes(self) -> Part:
         """Plan to stop the nodes that have left the pillar."""
@@ -60,7 +60,7 @@ class MasterPlanner(Protocol):
 
 @immutable
 class MasterStep:
-    """The Salt state ``state`` with ``options`` on the master.
+    """A deployment step that runs on the master, as the Salt state ``state`` with ``options``.
 
     It has a ``plan`` unless it only checks or records. That may build on the nodes' plans of the
     step ``on_nodes``. It is due if it ``is_always`` due, if its plan has changes, or with a
@@ -83,7 +83,10 @@ class MasterStep:
 
 @immutable
 class Stage:
-    """Rows that run in order, announced by ``name`` and ``text``. The outer stages have none."""
+    """A deployment stage: steps (``rows``) that run in order, announced by ``name`` and ``text``.
+
+    The first and the last stage have no name or text.
+    """
 
     name: str
     text: str
@@ -91,7 +94,7 @@ class Stage:
 
 
 def stages(spec: ClusterSpec) -> tuple[Stage, ...]:
-    """Return the table for ``spec``, including the rows that it does not use."""
+    """Return all stages of a deployment of ``spec``, including the steps that it does not use."""
     return (
         Stage("", "", _preparation()),
         Stage("packages", "installing missing packages", _packages()),
@@ -116,12 +119,12 @@ def stages(spec: ClusterSpec) -> tuple[Stage, ...]:
 
 
 def rows(spec: ClusterSpec) -> Iterator[NodeSls | MasterStep]:
-    """Yield the rows that ``spec`` uses."""
+    """Yield the node SLS files and master steps that a deployment of ``spec`` uses, in order."""
     return (row for stage in stages(spec) for row in stage.rows if row.is_used)
 
 
 def steps(spec: ClusterSpec) -> tuple[NodeStep, ...]:
-    """Return the steps that the nodes plan, in the order of their answer."""
+    """Return the steps that the nodes plan, in the order in which they report the plans."""
     listed: list[NodeStep] = []
     for row in rows(spec):
         if isinstance(row, NodeSls):
@@ -300,7 +303,7 @@ def _storage(spec: ClusterSpec) -> _Rows:
 
 
 def _growth(name: str, kind: str, is_used: bool) -> MasterStep:
-    """Growth cannot be undone, so it runs only if the plan has shown some."""
+    """Return a step that grows storage. That is irreversible, so it runs only if it was planned."""
     state = "kvmha_maintenance.storage_grown"
     return MasterStep(
         name,
@@ -349,7 +352,7 @@ def _vms(spec: ClusterSpec) -> _Rows:
             tuple(node_steps.vms(spec)),
             needs=("storage", node_steps.LABELLED),
         ),
-        # Before the gate: a move that was cut short may have left its guest paused.
+        # Before the gate: an interrupted move may have left its guest paused.
         NodeSls(
             "Disks of running VMs have grown",
             "disks",

@@ -69,7 +69,7 @@ def run_states(
 
 
 def leader_of_run(master: Master, pillar: str, cluster: ClusterSpec) -> str:
-    """Return the leader in the plan of this run; where none was chosen, as the nodes see it."""
+    """Return the leader that this run's plan has chosen, or else the one that the nodes report."""
     if chosen := decisions(master.run).leader:
         return chosen
     trusted = latest(master, pillar).trusted
@@ -79,7 +79,7 @@ def leader_of_run(master: Master, pillar: str, cluster: ClusterSpec) -> str:
 def require_states(
     master: Master, minions: list[str] | None, sls: str, pillar: dict[str, Any] | None = None
 ) -> dict[str, Plan]:
-    """Do the same within a job; return each minion's changes, or raise KvmhaError with failures."""
+    """Run ``sls`` on ``minions``; return minion -> changes, or raise KvmhaError on a failure."""
     result = run_states(master, minions, sls, pillar)
     if not result["result"]:
         raise KvmhaError("\n".join(report.failures({"__id__": sls} | result)))

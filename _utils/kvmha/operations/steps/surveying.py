@@ -1,4 +1,4 @@
-"""Before a deployment: is the pillar valid, and are its hosts there, idle, and as it says?"""
+"""The survey before a deployment: validate the pillar, and collect the nodes' facts and plans."""
 
 from __future__ import annotations
 
@@ -41,12 +41,12 @@ def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[
 
 
 def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "") -> Survey:
-    """Return the facts and plans of the nodes.
+    """Query the nodes for their facts and plans.
 
-    New nodes get the master's modules first. So does a node that has other code, or fails: any
-    older release does. State runs that a killed run has left on the nodes are waited for. Hosts
-    that are offline or out of service are not, except ``needed``. A silent minion is waited for
-    only once.
+    kvmha's modules are first synced to new nodes, and then to nodes that have other code or fail,
+    as any older release does. This waits for state runs left over from a killed run. It does not
+    wait for hosts that are offline or out of service, except ``needed``, and only once for a minion
+    that does not respond.
     """
     nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
@@ -69,14 +69,14 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
 def observe_again(
     master: Master, cluster: ClusterSpec, pillar: str, only: frozenset[str]
 ) -> Survey:
-    """Return the same at the end of a run, with ``only`` the steps that have these IDs."""
+    """Query the nodes again at the end of a run, planning ``only`` the steps with these IDs."""
     return _ask(Nodes.of(master, pillar, cluster), cluster, "", "", only=only)
 
 
 def _when_idle(
     nodes: Nodes, cluster: ClusterSpec, needed: str, locking: str, unheard: Collection[str] = ()
 ) -> Survey:
-    """Ask until no state run is at work on any node; return the last answers."""
+    """Query the nodes until none is busy with a state run; return the last survey."""
     latest: list[Survey] = []
 
     def busy() -> list[str]:
@@ -96,7 +96,7 @@ def _ask(
     only: frozenset[str] | None = None,
     unheard: Collection[str] = (),
 ) -> Survey:
-    """Ask the nodes in service once.
+    """Query the nodes in service once for their facts and plans.
 
     A host that is offline, or was ``unheard`` a moment ago, may still be up: it gets a ping.
     """
@@ -126,7 +126,7 @@ def _ask(
 
 
 def _wait(seen: Snapshot, name: str) -> Wait | None:
-    """Return the shorter wait for a host that the other nodes have lost."""
+    """Return a shorter wait for a host that the cluster has lost; None for any other host."""
     if name in (*seen.out_of_service, *seen.offline) or is_fenced(seen, name):
         return Wait.NO
     is_unclean = (view := seen.quorate_view) and "unclean" in view.flags.get(name, ())
@@ -134,7 +134,7 @@ def _wait(seen: Snapshot, name: str) -> Wait | None:
 
 
 def _checked(cluster: ClusterSpec, answer: Answer | Unknown) -> Answer | Unknown:
-    """Return ``answer`` if it has the node's view, and exactly the disks of the pillar."""
+    """Return ``answer`` with only the pillar's disks; Unknown if it lacks status or a disk."""
     if isinstance(answer, Unknown):
         return answer
     if not answer.node.answered or answer.node.failure:
