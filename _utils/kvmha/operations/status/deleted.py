@@ -1,4 +1,4 @@
-"""Telling a VM whose resource was deleted from one that is new in the pillar, by the backups."""
+"""Use the configuration backups to distinguish a VM whose resource was deleted from a new VM."""
 
 from __future__ import annotations
 

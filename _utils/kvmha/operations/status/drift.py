@@ -38,9 +38,10 @@ def note_deployment(master: Master) -> None:
 
 
 def check(master: Master) -> dict[str, Any]:
-    """Return ``drift``, and ``problems`` that hide some; send an event when either has changed.
+    """Compare the cluster with the pillar; return ``drift``, and ``problems`` that may hide some.
 
-    Each item of ``drift`` has the ``text`` of the change that undoes it, ``since`` and ``by``.
+    Sends a Salt event if either has changed since the last check. Each item of ``drift`` has the
+    ``text`` of the change that undoes it, ``since`` and ``by``.
     """
     pillar, cluster = master.cluster(None)
     name = cluster.cluster.name
@@ -68,7 +69,7 @@ def check(master: Master) -> dict[str, Any]:
 
 
 def _differences(master: Master, plan: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
-    """Yield each difference with the time and author that nodes know of it, else empty texts."""
+    """Yield (text, time, author) for each difference; the last two are empty if unknown."""
     pillar, cluster = master.cluster(None)
     addresses = [item["address"] for item in plan["plan"]]
     names = master.in_service(cluster) if addresses else []

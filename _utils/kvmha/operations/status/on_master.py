@@ -51,7 +51,7 @@ def status(
     silent: float = 0,
     drift: bool | str = True,
 ) -> dict[str, Any]:
-    """Return the cluster as plain data of ``Status``, and keep the history of fencing."""
+    """Return the cluster's ``Status`` as plain data, and update the master's fencing history."""
     cluster = master.cluster(spec)[1]
     path = fencing_ledger.path_of(master.opts["cachedir"], cluster.cluster.name)
     troubles: list[str] = []
@@ -95,7 +95,8 @@ def explain(
 ) -> dict[str, Any]:
     """Return why VM ``vm`` runs where it does, or does not run: ``text`` and its parts.
 
-    The DC is asked; where partitions have one each, all of them, the quorate one first.
+    The DC provides the explanation. If several partitions have a DC, all are shown, the quorate one
+    first.
     """
     nodes = Nodes.of(master, *master.cluster(spec), silent)
 
@@ -113,14 +114,14 @@ def explain(
 def support(
     master: Master, spec: dict[str, Any] | None = None, silent: float = 0
 ) -> dict[str, Any]:
-    """Return the support report's facts beside plan and status: see ``support``."""
+    """Return versions and other facts for the support report: see ``views.support.facts``."""
     pillar, cluster = master.cluster(spec)
     nodes = Nodes.of(master, pillar, cluster, silent)
 
     def parse(_node: str, response: Any) -> Mapping[str, Any] | Unknown:
         return response if isinstance(response, Mapping) else Unknown("invalid response")
 
-    # By its released name: the versions matter most where a node has another one.
+    # Call the stable Salt function: versions matter most when a node has another release.
     answers = nodes.salt(nodes.minions, "kvmha_observe.versions", {}, parse)
     versions: dict[str, Mapping[str, Any] | None] = {
         node: {"error": it.reason} if isinstance(it, Unknown) else it
@@ -133,14 +134,14 @@ def support(
 
 
 def host_figures(master: Master) -> dict[str, Figures]:
-    """Return the figures of the nodes that respond; the status reports those that do not."""
+    """Return memory, CPUs, space and VM usage of each node; the status reports missing nodes."""
     nodes = Nodes.of(master, *master.cluster(None))
     answers = nodes.try_each(nodes.minions, figures)
     return {node: it for node, it in answers.items() if isinstance(it, Figures)}
 
 
 def _reports(nodes: Nodes, *, all_drift: bool) -> tuple[Snapshot, dict[str, Offer]]:
-    """Return the cluster with its drift, and the offers that came in the same job."""
+    """Return a snapshot with drift, and each node's report on which VMs it could start."""
 
     def facts(answers: Mapping[str, on_node.Report | Unknown]) -> dict[str, ObservedNode | Unknown]:
         return {name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()}

@@ -1,4 +1,4 @@
-"""A node's answers for the status, and to the question why a resource is where it is."""
+"""Node functions for the cluster's status, and to explain the placement of a resource."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from kvmha.stack.resources.transition import simulation
 
 @immutable
 class Report:
-    """The facts of a ``node``, and its ``offer`` to start the VMs that run."""
+    """The facts of a ``node``, and its report (``offer``) on which running VMs it could start."""
 
     node: ObservedNode
     offer: Offer | None = None
@@ -29,7 +29,10 @@ class Report:
 
 @looks
 def report(minion: Minion, aspects: frozenset[Aspect], seconds: float, all_drift: bool) -> Report:
-    """Answer both questions of the status in one Salt job; see ``observe`` for the arguments."""
+    """Return this node's facts, and whether it could start the running VMs, in one Salt job.
+
+    See ``observe`` for the arguments.
+    """
     node = readers.observe(minion, aspects, seconds=seconds, all_drift=all_drift)
     if (crm := known(node.crm)) and node.is_responsive:
         with suppress(Exception):  # the master asks for an offer that it lacks, and gets the error
@@ -41,9 +44,10 @@ def report(minion: Minion, aspects: frozenset[Aspect], seconds: float, all_drift
 
 
 def explained(runner: Runner, vm: str, here: str = "") -> Placement:
-    """Return why ``vm`` runs where it does; two programs. Raises KvmhaError without Pacemaker.
+    """Explain the placement of ``vm`` from the live CIB; raise KvmhaError without Pacemaker.
 
-    With ``here``, the name of this node, only the DC explains; others name it, with one program.
+    Runs two programs. If ``here``, this node's name, is given and is not the DC, it runs one, and
+    returns only the DC's name.
     """
     text = pacemaker.query(runner)
     if text is None:
@@ -58,19 +62,19 @@ def explained(runner: Runner, vm: str, here: str = "") -> Placement:
 
 @looks
 def placement(here: NodeContext, vm: str) -> Placement:
-    """Explain ``vm`` if this node is the DC."""
+    """Explain the placement of ``vm`` if this node is the DC; otherwise only name the DC."""
     return explained(here.runner, vm, here.node)
 
 
 @looks
 def own_placement(minion: Minion, vm: str) -> Placement:
-    """Explain ``vm`` by this node's CIB, whichever pillar it has."""
+    """Explain the placement of ``vm`` from this node's CIB, regardless of its pillar."""
     return explained(minion.runner, vm)
 
 
 def of_cib(runner: Runner, text: str, vm: str) -> Explanation:
-    """Return why ``vm`` runs where it does in the CIB that ``text`` is; one program, or two.
+    """Explain the placement of ``vm`` in the CIB XML ``text``, by simulating the scheduler.
 
-    Raises KvmhaError where the scheduler's answer cannot be had.
+    Runs one or two programs. Raises KvmhaError if the simulation fails.
     """
     return explain(cib.parse(text), simulation.explained(runner, text), vm)

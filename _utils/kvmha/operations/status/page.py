@@ -1,4 +1,4 @@
-"""Write the page of the cluster as it is now."""
+"""The HTML report of the cluster's current status."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from kvmha.operations.status.on_master import host_figures, status
 
 
 def report_cluster(master: Master, path: str) -> dict[str, Any]:
-    """Write the cluster as it is now as an HTML page, if ``path`` is given; return ``text``."""
+    """Return the cluster's status as ``text``; also write it as HTML to ``path``, if given."""
     found = serialize.from_dict(Status, status(master, drift=False))
     if path:
         with needing_drawsvg():

@@ -1,4 +1,4 @@
-"""The changes from one look at a cluster to the next, as events."""
+"""The differences between two snapshots of a cluster, as events."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ def addresses(spec: ClusterSpec) -> dict[str, str]:
 
 
 def sample(snapshot: Snapshot, vips: Mapping[str, str]) -> Sample:
-    """Return where each VM and each of ``vips`` (name -> address) was, and which nodes answered.
+    """Return the hosts of each VM and each of ``vips`` (name -> address), and who responded.
 
-    What runs twice is on both, ``ha-host1 and ha-host2``: that is seen, not hidden.
+    A resource that runs twice shows both hosts: ``ha-host1 and ha-host2``.
     """
     holders = {name: snapshot.holders(address) for name, address in vips.items()}
     places = {**snapshot.places, **holders}
@@ -33,7 +33,7 @@ def sample(snapshot: Snapshot, vips: Mapping[str, str]) -> Sample:
 
 
 def unconfirmed(now: Snapshot) -> dict[str, tuple[str, ...]]:
-    """Return the VMs of which only Pacemaker tells the hosts."""
+    """Return VM -> hosts for the VMs that Pacemaker runs on hosts that cannot be checked."""
     vms = {now.vm_of(it): it for view in now.views.values() for it in view.resources}
     unseen = (vm for vm in sorted(vms) if vm and not now.hosts(vm))
     return {vm: hosts for vm in unseen if (hosts := now.unconfirmed(vms[vm]))}
@@ -42,9 +42,9 @@ def unconfirmed(now: Snapshot) -> dict[str, tuple[str, ...]]:
 def out_of_sight(
     before: Snapshot | None, now: Snapshot, vips: Mapping[str, str], unseen: Mapping[str, str]
 ) -> dict[str, str]:
-    """Return each VM and address, with its last place, whose host cannot tell if it is still there.
+    """Return VM or address -> last known host, for those whose host cannot be checked ``now``.
 
-    ``unseen`` is what this function returned for the look ``before``.
+    ``unseen`` is this function's result for the snapshot ``before``.
     """
     last = {**unseen, **(sample(before, vips).where if before else {})}
     found = sample(now, vips).where
@@ -58,9 +58,10 @@ def out_of_sight(
 def between(
     before: Snapshot | None, now: Snapshot, vips: Mapping[str, str], unseen: Mapping[str, str]
 ) -> list[Event]:
-    """Return what differs between two looks; of the first look, what there is.
+    """Return the events between two snapshots; without ``before``, the initial state.
 
-    ``unseen`` was ``out_of_sight`` at the look ``before``. Nothing is gone until its host says so.
+    ``unseen`` is the result of ``out_of_sight`` for ``before``. A resource counts as gone only when
+    its host reports that.
     """
     hidden, new = out_of_sight(before, now, vips, unseen), sample(now, vips)
     looks = [new]
@@ -125,7 +126,7 @@ def _partition_text(now: Snapshot, partition: Partition) -> str:
 
 
 def _node_changes(old: ObservedNode, new: ObservedNode) -> Iterator[tuple[str, bool]]:
-    """Yield the news of a node, and whether each is bad. Good news is only told after bad."""
+    """Yield (text, is bad) for each change of a node; good states only as a recovery."""
     yield from _daemon("corosync", known(old.membership), known(new.membership))
     yield from _daemon("pacemaker", known(old.crm), known(new.crm))
     if network := known(new.network):

@@ -1,4 +1,4 @@
-"""A look at a cluster as a picture of one screen; the only home of rich's words for it."""
+"""The full-screen view of a cluster snapshot. All layout with the rich library is here."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 
 Place = tuple[tuple[str, ...], str]
 _LEAST_LOG = 6
-_HEIGHT = 24  # where the terminal does not tell its own
+_HEIGHT = 24  # if the terminal does not report its height
 
 
 @immutable
 class Line:
-    """A line of the log: ``clock`` is the time of day, as text; what is ``bad`` is red."""
+    """A line of the event log; ``clock`` is the time of day, and a ``bad`` line is red."""
 
     clock: str
     name: str
@@ -30,9 +30,9 @@ class Line:
 
 @immutable
 class Frame:
-    """One screen. It is laid out anew for the size that the terminal has while it is drawn.
+    """One screen of ``kvmha.watch``, laid out for the terminal's size each time it is drawn.
 
-    ``places`` are VMs and addresses with (hosts, sign of life); ``drill`` is empty without one.
+    ``places`` maps VMs and addresses to (hosts, state). ``drill`` is empty unless a drill runs.
     """
 
     title: str
@@ -60,7 +60,7 @@ class Frame:
 
 
 def _nodes(snapshot: Snapshot, most: int) -> Table:
-    """Nodes by number, so that membership and links are short: ``1 2`` sees 1 and 2."""
+    """Return the table of nodes. They are numbered to keep the members and links columns short."""
     table = _table("node", "state", "quorum", "DC", "sees", "links")
     numbers = {node.name: str(number) for number, node in enumerate(snapshot.nodes, 1)}
     for node in snapshot.nodes[: max(most, 1)]:
@@ -94,7 +94,7 @@ def _state(node: ObservedNode) -> Text:
 
 
 def _quorum(own: Membership) -> Text:
-    """Quorum with its reason: the votes beside the expected ones, and those that it takes."""
+    """Return the quorum cell: yes or no, with the present, expected and required votes."""
     votes = f"{own.votes} of {own.expected_votes}"
     votes += f", needs {own.needed}" if own.needed else ""
     return Text(f"yes, {votes}", style="green") if own.quorate else Text(f"NO, {votes}", "red")

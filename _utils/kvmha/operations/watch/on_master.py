@@ -30,10 +30,10 @@ def follow(
     silent: float = 0,
     light: bool = False,
 ) -> dict[str, Any]:
-    """Look at the cluster every ``interval`` seconds and tell what changes; return ``looks``.
+    """Poll the cluster every ``interval`` seconds and show changes; return the count as ``looks``.
 
-    Ends after ``count`` looks, or with Ctrl-C. A node is given up ``silent`` seconds after the
-    others. ``light`` looks touch no shared disk, and so see no heartbeat on a serial line. See
+    Ends after ``count`` polls, or with Ctrl-C. A node times out ``silent`` seconds after the
+    others. ``light`` polls read no shared disk, and so show no serial heartbeat. See
     ``kvmha.operations.watch.watch``. Changes nothing.
     """
     pillar, cluster = master.cluster(spec)

@@ -1,4 +1,4 @@
-"""Following a cluster in a terminal: a screen where there is one, lines of events where not."""
+"""Following a cluster: a full-screen view on a terminal, otherwise one line for each event."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Drill = Callable[[], "DrillRecord | None"]
 
 
 class Watch:
-    """What was seen up to now: looks go in, events come out.
+    """Turns successive snapshots of a cluster into events, and keeps the latest state.
 
     ``vips`` are names -> addresses, ``serial`` the VMs whose heartbeat is their serial output;
     ``drill`` is the record of the drill in progress.
@@ -42,7 +42,7 @@ class Watch:
         self._unseen: dict[str, str] = {}
 
     def take(self, now: Snapshot) -> list[Event]:
-        """Take a look; return what changed since the last one."""
+        """Store the snapshot ``now``, and return the events since the previous one."""
         events = changes.between(self.last, now, self.vips, self._unseen)
         self._unseen = changes.out_of_sight(self.last, now, self.vips, self._unseen)
         for vm in self.serial:
@@ -52,10 +52,11 @@ class Watch:
         return events
 
     def drilled(self, record: DrillRecord | None, time: float) -> list[Event]:
-        """Take the newest record of a drill; return its steps since the last time.
+        """Return events for the progress of the newest drill, ``record``, since the last call.
 
-        Until it ends a record calls itself interrupted, so that what a crash leaves is right.
-        The one that is there at first is followed from the step that comes next, if one comes.
+        A running drill has the verdict ``interrupted``, so that its record is correct after a
+        crash. The record found at the first call is followed only from its next step, if there is
+        one.
         """
         if record is None:
             self._last_step = self._last_step or ("", 0)
@@ -79,7 +80,7 @@ class Watch:
 
     @property
     def places(self) -> dict[str, tuple[tuple[str, ...], str]]:
-        """The hosts of each VM and address at the last look, and its state."""
+        """VM or address -> (hosts, the VM's state or the IP address), from the last snapshot."""
         if self.last is None:
             return {}
         now = self.last
@@ -114,10 +115,10 @@ def follow(
     pause: Callable[[float], None],
     stream: TextIO | None = None,
 ) -> int:
-    """Look every ``interval`` seconds, ``count`` times or until interrupted; return the looks.
+    """Poll every ``interval`` seconds, ``count`` times or until interrupted; return the count.
 
     On a terminal one screen is kept up to date, elsewhere each event is a line. Ctrl-C is the
-    normal end. Raises KvmhaError when a screen is wanted and there is no rich.
+    normal end. Raises KvmhaError on a terminal if the library rich is not installed.
     """
     out = sys.stdout if stream is None else stream
     watch, looks = Watch(vips, serial), 0

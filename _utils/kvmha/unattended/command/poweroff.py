@@ -64,7 +64,10 @@ def begin(runner: Runner, root: Path, node: str, seconds: int) -> list[str]:
 
 @dataclass
 class Shutdown:
-    """This host's part. Each step depends only on the state, so a killed run can begin again."""
+    """The power-off sequence of this host: guests, storage, Pacemaker, and then the host.
+
+    Each step depends only on the current state, so a killed run can start again.
+    """
 
     runner: Runner
     root: Path
@@ -75,7 +78,7 @@ class Shutdown:
     _is_leaving: bool = False
 
     def run(self) -> None:
-        """Power off: in order if all has stopped in time, and otherwise by force."""
+        """Power off this host: cleanly if everything has stopped in time, otherwise by force."""
         log.info("shutting down the guests and the storage")
         units = (TIMER.unit, f"{TIMER.name}.service")
         self._attempt(
@@ -102,7 +105,7 @@ class Shutdown:
         return Timetable.of(self.request.began, self.request.deadline)
 
     def _attempt(self, step: Callable[[], object]) -> object:
-        """Return the result of ``step``; neither its error nor its hanging delays the timetable."""
+        """Run ``step`` with a timeout that keeps the timetable; on failure, log and return None."""
         left = (moment - self.request.now() for moment in vars(self._times).values())
         seconds = min((each for each in left if each > 0), default=0.0)
         results, errors = at_once({"step": step}, min(max(seconds, 1), _PATIENCE))
@@ -117,28 +120,31 @@ class Shutdown:
             self.request, self._sent = latest, {}
         now, guests = self.request.now(), dict(self.guests())
         if now < self._times.cut_guests:
-            self._tell("domjobabort", guests)  # a backup or a migration
-            self._tell("shutdown", guests if now >= self._times.ignore_tiers else ())
+            self._send_to_guests("domjobabort", guests)  # a backup or a migration
+            self._send_to_guests("shutdown", guests if now >= self._times.ignore_tiers else ())
         elif guests:
             log.warning("cutting the power of %s", ", ".join(guests))
             signal = "TERM" if now < self._times.kill_guests else "KILL"  # TERM flushes the disks
             self.runner.run(["kill", "-s", signal, *map(str, guests.values())], ok=None)
         tasks.end_all("for the power-off")
 
-    def _tell(self, verb: str, guests: Collection[str]) -> None:
-        """Send ``verb`` to each guest, and wait only briefly. A booting guest needs it again."""
+    def _send_to_guests(self, verb: str, guests: Collection[str]) -> None:
+        """Send the virsh command ``verb`` to ``guests``, with a short wait.
+
+        It is repeated at intervals, since a guest that is booting misses it.
+        """
         now, send = self.request.now(), partial(Libvirt(self.runner).run, verb, "--domain")
         due = [name for name in guests if now >= self._sent.get((verb, name), 0) + _ASK_AGAIN]
         self._sent |= {(verb, name): now for name in due}
         at_once({name: partial(send, name) for name in due}, 1)
 
     def _stop_cluster(self) -> bool:
-        """Take the next step; return True when guests, storage and Pacemaker have stopped here."""
+        """Advance the shutdown; return True once local guests, storage and Pacemaker are down."""
         status = pacemaker.status(self.runner)
         if status["running"] and not self._is_leaving and not self._park_nodes(status):
             return False
         guests = dict(self.guests())
-        self._tell("shutdown", guests.keys() - _stopped_by_pacemaker(status))
+        self._send_to_guests("shutdown", guests.keys() - _stopped_by_pacemaker(status))
         is_late = self.request.now() >= self._times.stop_pacemaker
         awaited = {self.node, *(() if is_late else poweroff_request.requests(status))}
         if (
@@ -153,7 +159,10 @@ class Shutdown:
         return True
 
     def _park_nodes(self, status: Mapping[str, Any]) -> bool:
-        """Pass the request on, and then keep VMs from starting; return True when both are done."""
+        """Pass the request to the other nodes, then put them in standby; return True when done.
+
+        Without quorum and with no-quorum-policy freeze, maintenance is used instead of standby.
+        """
         asked, online = poweroff_request.requests(status), _online(status)
         if not status["dc"] or self.node not in online:
             return self.request.now() >= self._times.ignore_tiers

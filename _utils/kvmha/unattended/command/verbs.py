@@ -1,4 +1,4 @@
-"""The verbs that a host performs by itself. For a quick help, this file imports little."""
+"""The subcommands of ``kvmha`` on a host. This file imports little, so that ``--help`` is fast."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from kvmha.unattended.command.timetable import LONGEST, SHORTEST
 
 @immutable
 class HostVerb:
-    """A verb's line in the help, and the function that declares its arguments."""
+    """A subcommand: its line in the help, and the function that declares its arguments."""
 
     summary: str
     declare: Callable[[argparse.ArgumentParser], None] = lambda _parser: None

@@ -1,4 +1,4 @@
-"""The watcher's upkeep of this node's history."""
+"""The watcher's maintenance of this node's event history."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from kvmha.stack.notifications.node_history import MESSAGES, converted_events
 
 
 class Keeper:
-    """Exchanges the history with the other hosts, and keeps it within its size."""
+    """Exchanges the event history with the other hosts, and keeps it within its size limit."""
 
     def __init__(self, runner: Runner, root: Path) -> None:
         self._root, self._store = root, Store.of_host(root)

@@ -52,7 +52,7 @@ _LOOK, _REUSE, _DELIVER, _SAVE, _TIMEOUT = 5.0, 30.0, 1.0, 60.0, 30.0  # seconds
 _CARE, _KEEP = 1.0, 2.0  # seconds
 _ROOM = 16 << 20  # bytes; some filesystems refuse writes before they are full
 
-# A source gets the result of ``pacemaker.status`` at each look, also while Pacemaker is stopped.
+# A source gets the result of ``pacemaker.status`` at each poll, also while Pacemaker is stopped.
 # While it returns None, its problems neither begin nor end.
 Source = Callable[[Runner, Path, ClusterState], Sequence[Condition] | None]
 SOURCES: tuple[Source, ...] = (
@@ -67,7 +67,7 @@ SOURCES: tuple[Source, ...] = (
 
 
 class Observer:
-    """Asks Pacemaker only if its log shows that something may have changed. See ADR 81."""
+    """A cache of Pacemaker's status, refreshed when its log shows a possible change. See ADR 81."""
 
     def __init__(self, runner: Runner, root: Path) -> None:
         self._runner, self._log = runner, files.below(root, pacemaker.LOG)
@@ -77,7 +77,7 @@ class Observer:
         self._is_logging = False
 
     def latest(self, now: float) -> tuple[ClusterState, str]:
-        """Return the result of ``observe``, which may be the last one."""
+        """Return Pacemaker's status and storage-watch's reports, from the cache if it is valid."""
         stamp = self._read_stamp()
         is_quiet = self._is_logging and stamp == self._stamp
         if not (is_quiet and self._answer[0]["quorate"] and 0 <= now - self._asked < _REUSE):
@@ -91,11 +91,11 @@ class Observer:
 
     @property
     def asked(self) -> float:
-        """When Pacemaker was last asked; 0 if it was not running."""
+        """The time of the last query to Pacemaker; 0 if it was not running."""
         return self._asked if self._answer[0]["running"] else 0.0
 
     def _read_stamp(self) -> tuple[int, int] | None:
-        """Return None for a log that cannot grow, or has not been written since the boot."""
+        """Return inode and size of Pacemaker's log; None if it cannot grow or predates the boot."""
         try:
             found, disk = self._log.stat(), os.statvfs(self._log)
         except OSError:
@@ -106,7 +106,7 @@ class Observer:
 
 
 class Watcher:
-    """Continues where this node's last watcher has ended."""
+    """Detects and reports cluster events, resuming from the state saved by the last watcher."""
 
     def __init__(
         self,
@@ -190,7 +190,7 @@ class Watcher:
 
 
 def _name(source: Source) -> str:
-    """This name is stored with each open problem."""
+    """Return the name of ``source`` as ``module.function``; it is stored with each open problem."""
     return f"{source.__module__.rpartition('.')[2]}.{source.__name__}"
 
 
@@ -200,7 +200,10 @@ def _vms(look: Look, event: Event) -> Sequence[str]:
 
 
 def _sender(look: Look, event: Event) -> str:
-    """A DC in standby cannot read the histories of backups."""
+    """Return the node that sends ``event``: normally the DC.
+
+    A DC in standby cannot read the histories of backups, so another node sends those events.
+    """
     if look.dc in look.parked and (event.resolves or event.kind) in (BACKUP_FAILED, FREEZE_FAILED):
         return min(set(look.online) - set(look.parked), default=look.dc)
     return look.dc
@@ -226,7 +229,7 @@ def observe(runner: Runner) -> tuple[ClusterState, str]:
 
 
 def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
-    """No error ends the service, and one that persists is logged once."""
+    """Call ``step`` indefinitely, ``seconds`` apart. A recurring error is logged only once."""
     last: type[Exception] | None = None
     while True:
         try:
@@ -240,14 +243,14 @@ def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
 
 
 def _feed_watchdog(address: str) -> None:
-    """systemd restarts a watcher that hangs: see sd_notify(3)."""
+    """Send a keep-alive to systemd, which restarts a watcher that hangs: see sd_notify(3)."""
     with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         path = f"\0{address[1:]}" if address.startswith("@") else address
         systemd.sendto(b"WATCHDOG=1", socket.MSG_DONTWAIT, path)
 
 
 def main(root: Path) -> NoReturn:
-    """Send messages and repair daemons in threads, so that neither delays a check."""
+    """Run the service. Delivery and daemon repair run in threads, so that they delay no check."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     courier = Courier(root)
     delivery = (lambda: courier.deliver(time.monotonic()), _DELIVER)
