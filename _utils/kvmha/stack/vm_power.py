@@ -1,4 +1,4 @@
-"""Stopping and starting VMs by their ``target-role``, which deployments and failovers keep."""
+"""Stops and starts VMs by setting ``target-role``, which survives deployments and failovers."""
 
 from __future__ import annotations
 
@@ -40,22 +40,22 @@ _LOCK_SECONDS = 5.0
 
 @looks
 def plan_stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
-    """Return the stop of ``vms``; raise Refused if others would stop too, or one would not."""
+    """Plan to stop ``vms``; raise Refused if other VMs would stop too, or one would not stop."""
     return plan_stop_in(here.runner, vms, _folders(here, vms), force)
 
 
 def plan_stop_in(
     runner: Runner, vms: tuple[str, ...], folders: Sequence[str], force: bool = False
 ) -> Plan:
-    """Do the same without the pillar, given the ``folders`` of the VMs."""
+    """Plan to stop ``vms``, given their ``folders``. Like ``plan_stop``, but needs no pillar."""
     todo = _propose_stop(runner, vms, force, pacemaker.require_cib(runner)).plan
-    ended = (cancellation(Path(folder).name, job) for folder, job in _giving_way(folders).items())
+    ended = (cancellation(Path(folder).name, job) for folder, job in _cancellable_jobs(folders).items())
     return replace(todo, impact=(*ended, *todo.impact))
 
 
 @acts
 def stop(here: NodeContext, vms: tuple[str, ...], force: bool = False) -> Plan:
-    """Stop ``vms``, and wait for it. With ``force``, cut the power of those that run here."""
+    """Stop ``vms`` and wait until they are off. ``force`` powers off those on this host."""
     seconds = sum((to_stop(here.vm(vm)) for vm in vms), ZERO).total_seconds()
     cut = partial(cut_power, here.runner, vms, seconds, here.uri) if force else None
     return stop_with(here.runner, vms, _folders(here, vms), here.tell, cut)
@@ -68,10 +68,14 @@ def stop_with(
     tell: Callable[[str], None],
     cut: Callable[[], None] | None = None,
 ) -> Plan:
-    """Do the same without the pillar. A forced stop has ``cut``, which cuts the power."""
+    """Stop ``vms`` and wait until they are off. Like ``stop``, but needs no pillar.
+
+    ``tell`` receives progress lines. For a forced stop, ``cut`` is the function that powers the VMs
+    off.
+    """
     edit = partial(_propose_stop, runner, vms, bool(cut))  # refuses to interrupt any other VM
-    for folder in _giving_way(folders):
-        with suppress(TimedOut):  # the stop ends it all the same
+    for folder in _cancellable_jobs(folders):
+        with suppress(TimedOut):  # stopping the VM ends the job anyway
             lock.make_way(folder, "a stop")
     return transition(runner, edit, allowing(), tell, meanwhile=cut or (lambda: None))
 
@@ -80,14 +84,17 @@ def _folders(here: NodeContext, vms: Sequence[str]) -> list[str]:
     return [here.cluster.folder_of(vm) for vm in here.cluster.vms if vm.name in vms]
 
 
-def _giving_way(folders: Sequence[str]) -> dict[str, str]:
-    """Return the backups and proofs by folder. A VM whose storage hangs must still stop."""
+def _cancellable_jobs(folders: Sequence[str]) -> dict[str, str]:
+    """Return the running backups and restore tests that a stop cancels, by VM folder.
+
+    Reading the locks has a time limit, because a VM whose storage hangs must still stop.
+    """
     jobs, _ = at_once({folder: partial(lock.holder, folder) for folder in folders}, _LOCK_SECONDS)
     return {folder: job for folder, job in sorted(jobs.items()) if gives_way(job)}
 
 
 def folders_in(here: NodeContext, todo: Plan) -> list[str]:
-    """Return the folders of the VMs that ``todo`` starts or moves."""
+    """Return the folders of the VMs that the plan ``todo`` starts or moves."""
     due = {change.address for change in todo.changes}
     return [here.cluster.folder_of(vm) for vm in here.cluster.vms if f"vm:{vm.name}" in due]
 
@@ -122,7 +129,7 @@ def _propose_stop(runner: Runner, vms: tuple[str, ...], force: bool, base: str) 
 
 
 def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYSTEM) -> None:
-    """End the QEMU of each of ``vms`` on this host, as soon as Pacemaker has begun to stop it.
+    """Destroy each of ``vms`` on this host, as soon as Pacemaker has begun to stop it.
 
     Any earlier, Pacemaker would record a failure, and tiers would not stop in their order.
     """
@@ -149,18 +156,18 @@ def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYS
 
 @looks
 def plan_start(here: NodeContext, vms: tuple[str, ...]) -> Plan:
-    """Return the start of ``vms``; raise Refused where Pacemaker would not start one."""
+    """Plan to start ``vms``; raise Refused if Pacemaker would not start one of them."""
     folders = {vm: here.cluster.folder_of(here.vm(vm)) for vm in vms}
     return plan_start_in(here.runner, folders)
 
 
 def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
-    """Do the same without the pillar, given the folder of each VM."""
+    """Plan to start VMs, given the folder of each. Like ``plan_start``, but needs no pillar."""
     proposal = _propose_start(runner, tuple(folders), pacemaker.require_cib(runner))
     ended: list[str] = []
     for vm in (vm_name_of(resource) for resource in proposal.subjects):
         ended += lock.refuse_busy(folders[vm])
-        _refuse_half_done(folders[vm], vm)
+        _refuse_interrupted(folders[vm], vm)
         if not proposal.after.get(vm_resource(vm)):
             hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
             raise Refused(f"Pacemaker would not start {vm}", hint=hint)
@@ -169,7 +176,7 @@ def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
 
 @acts
 def start(here: NodeContext, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
-    """Let ``vms`` run, and wait until they do; raise KvmhaError for one that does not start.
+    """Start ``vms`` and wait until they run; raise KvmhaError if one does not start.
 
     A caller that has locked the VMs itself passes no ``approved`` plan.
     """
@@ -180,7 +187,7 @@ def start(here: NodeContext, vms: tuple[str, ...], approved: Plan = _NOTHING) ->
 def start_with(
     runner: Runner, vms: tuple[str, ...], approved: Plan, tell: Callable[[str], None]
 ) -> Plan:
-    """Do the same without the pillar."""
+    """Start ``vms`` and wait until they run. Unlike ``start``, needs no pillar and locks no VM."""
     done = transition(runner, partial(_propose_start, runner, vms), no_worse_than(approved), tell)
     places = {vm: done.placement.get(vm_resource(vm)) for vm in vms}
     if down := [vm for vm, nodes in places.items() if nodes and not nodes[1]]:
@@ -191,7 +198,7 @@ def start_with(
 
 def _propose_start(runner: Runner, vms: tuple[str, ...], base: str) -> Proposal:
     root, status = cib.parse(base), pacemaker.status(runner)
-    # A VM that migrates, or that a failed migration blocks, runs too.
+    # A VM that is migrating, or is pinned by a failed migration, counts as running.
     running = {item.resource for item in history.under_way(root, time.time()) if item.target}
     running |= {resource for resource, _ in history.pins(root)}
     running |= {vm_resource(vm) for vm in vms if retries.hosts(status, vm_resource(vm))}
@@ -202,7 +209,7 @@ def _propose_start(runner: Runner, vms: tuple[str, ...], base: str) -> Proposal:
     ]
     if not due:
         return Proposal(base)
-    failed = tuple(vm_resource(vm) for vm in due if _forget_failures(root, vm))
+    failed = tuple(vm_resource(vm) for vm in due if _simulate_cleanup(root, vm))
     proposal = simulation.preview(runner, base, xml_text.text_of(root), only=_ids(vms))
     changes = []
     for vm in due:
@@ -216,11 +223,11 @@ def _ids(vms: Sequence[str]) -> tuple[str, ...]:
     return tuple(vm_resource(vm) for vm in vms)
 
 
-def _refuse_half_done(folder: str, vm: str) -> None:
+def _refuse_interrupted(folder: str, vm: str) -> None:
     """Raise KvmhaError if a restore or a revert was interrupted while it changed the VM's files."""
     path = f"{folder}/{vm}.xml"
     if domain.is_unfinished(text := files.read(path) or ""):
-        domain.parse(text, where=path)  # says how to finish it
+        domain.parse(text, where=path)  # raises, with the command that finishes the restore
     begun = catalogues.read_in(folder).begun
     if begun and begun.command == REVERT:
         raise Refused(f"the revert of {vm} has not finished", hint=begun.command_line(vm))
@@ -233,8 +240,8 @@ def primitive(root: Any, vm: str) -> Any:
     raise Refused(f"{vm} is not in the cluster yet", hint="salt-run kvmha.plan")
 
 
-def _forget_failures(root: Any, vm: str) -> bool:
-    """Do to the status in ``root`` what a cleanup does; return False if ``vm`` has not failed."""
+def _simulate_cleanup(root: Any, vm: str) -> bool:
+    """Simulate a cleanup of ``vm`` in the CIB ``root``; return False if it has no failures."""
     counts = history.fail_counts(root, vm_resource(vm))
     actions = root.xpath("status//lrm_resource[@id=$id]", id=vm_resource(vm)) if counts else []
     for element in (*counts, *actions):

@@ -1,1 +1,1 @@
-"""Changes to VMs and their hosts, made with libvirt, the VMs' files and their XML."""
+"""Actions that change VMs and their hosts, using libvirt, the VMs' files and domain XML."""

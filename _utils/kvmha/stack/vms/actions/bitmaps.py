@@ -1,6 +1,6 @@
-"""The dirty bitmaps in the disks of a running VM, which its backups make. See ADR 53.
+"""The dirty bitmaps that backups create in the disks of a running VM. See ADR 53.
 
-libvirt reaches a bitmap only through a checkpoint, so each call defines one for it.
+libvirt can address a bitmap only through a checkpoint, so each call defines one for it.
 """
 
 from __future__ import annotations
@@ -23,21 +23,24 @@ PREFIX = "kvmha-"
 
 
 def checkpoint(bitmap: str, targets: Collection[str]) -> str:
-    """Return a checkpoint that stands for ``bitmap`` in the disks ``targets``."""
+    """Return the XML of a libvirt checkpoint for ``bitmap`` in the disks ``targets``."""
     elements = (E.disk(name=target, checkpoint="bitmap", bitmap=bitmap) for target in targets)
     root = E.domaincheckpoint(E.name(bitmap), E.creationTime("1"), E.disks(*elements))
     return xml_text.text_of(root)
 
 
 class Bitmaps(Libvirt):
-    """Those of the domain ``name`` on this host. The caller has the VM's lock."""
+    """The dirty bitmaps of the domain ``name`` on this host. The caller holds the VM's lock."""
 
     def __init__(self, runner: Runner, uri: str, name: str) -> None:
         super().__init__(runner, uri)
         self._name = name
 
     def define_if_intact(self, bitmap: str, targets: Collection[str]) -> bool:
-        """Return True, and leave a checkpoint, if ``bitmap`` has all writes to ``targets``."""
+        """Define a checkpoint for ``bitmap``; return False if the bitmap is missing or damaged.
+
+        An intact bitmap has tracked all writes to the disks ``targets``.
+        """
         try:
             self._define(bitmap, targets, "--redefine-validate")
         except CommandFailed:
@@ -45,11 +48,11 @@ class Bitmaps(Libvirt):
         return True
 
     def forget(self, bitmap: str) -> None:
-        """Remove the checkpoint, and keep ``bitmap``."""
+        """Delete the checkpoint's metadata from libvirt, and keep ``bitmap`` in the disks."""
         self.run("checkpoint-delete", self._name, bitmap, "--metadata")
 
     def drop(self, bitmap: str, disk: Element) -> bool:
-        """Remove ``bitmap`` from all files of the running ``disk``; return True if it is gone.
+        """Remove ``bitmap`` from the backing chain of ``disk``; return True if it is gone.
 
         One disk at a time: libvirt removes none if one of them lacks the bitmap.
         """
@@ -67,7 +70,10 @@ class Bitmaps(Libvirt):
         return True
 
     def drop_damaged(self, target: str) -> None:
-        """Remove our bitmaps that a crash has damaged: QEMU resizes no file that has one."""
+        """Remove kvmha's bitmaps that a crash has damaged from the disk ``target``.
+
+        QEMU refuses to resize a file with a damaged bitmap.
+        """
         root = domain.parse(self.run("dumpxml", self._name))
         for disk in overlays.disks(root).values():
             if (overlays.target_of(disk), overlays.format_of(disk)) != (target, overlays.FORMAT):

@@ -1,4 +1,4 @@
-"""The request to boot once from the CD, which agents/vm/cdrom.sh takes at the VM's next start."""
+"""The request to boot a VM once from its CD. agents/vm/cdrom.sh consumes it at the next start."""
 
 from __future__ import annotations
 
@@ -18,19 +18,22 @@ _REQUEST = ".boot-cd"
 
 
 def is_possible(root: Element) -> bool:
-    """Return False for a domain that loads its kernel directly, or that a reset would end."""
+    """Return True if the domain ``root`` can be booted once from its CD.
+
+    It cannot if it uses direct kernel boot, or if a reset would destroy it.
+    """
     return not root.xpath("os/kernel | on_reboot[. = 'destroy']")
 
 
 def request(spec: ClusterSpec, vm: Vm, root: Element, seconds: float) -> None:
-    """Let the domain ``root`` boot from its CD if it starts within ``seconds``."""
+    """Request that the domain ``root`` boots from its CD, if it starts within ``seconds``."""
     hardware = recorded(root)
     way = "with-key" if hardware and hardware.os == WINDOWS else "plain"
     files.write(Path(spec.folder_of(vm), _REQUEST), f"{int(time.time() + seconds)} {way}\n")
 
 
 def withdraw(folder: Path) -> bool:
-    """Remove the request from a VM's folder; return True if no start has taken it."""
+    """Remove the CD boot request from a VM's folder; return True if it was still pending."""
     path = folder / _REQUEST
     is_left = path.exists()
     files.remove(path)
@@ -38,7 +41,7 @@ def withdraw(folder: Path) -> bool:
 
 
 def suspend_checks(runner: Runner, vm: Vm) -> None:
-    """Keep the guest's checks from restarting an installer or a rescue system."""
+    """Suspend the guest health checks, which would restart an installer or a rescue system."""
     if vm.monitor:
         suspension.record(runner, [vm.name], int(time.time()) + suspension.LONGEST_SECONDS)
 

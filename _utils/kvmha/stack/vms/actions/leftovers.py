@@ -1,4 +1,4 @@
-"""The folders of VMs that have left the cluster: listing and deleting them."""
+"""Lists and deletes the folders of VMs that have been removed from the cluster."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ from kvmha.stack.vms.libvirt.client import Libvirt
 
 
 def folders(spec: ClusterSpec) -> list[Path]:
-    """Return the folders with the domain XML of a VM that the pillar does not run."""
+    """Return the VM folders (those with a domain XML) whose VM is not in the pillar."""
     names = {vm.name for vm in spec.vms}
-    return [folder for folder in _homes(spec) if folder.name not in names]
+    return [folder for folder in _vm_folders(spec) if folder.name not in names]
 
 
-def _homes(spec: ClusterSpec) -> Iterator[Path]:
+def _vm_folders(spec: ClusterSpec) -> Iterator[Path]:
     for item in (item for item in spec.storage.filesystems if host.type_at(item.mount)):
         for folder in sorted(Path(item.mount).iterdir()):
             if not folder.is_symlink() and _xml(folder).exists():
@@ -38,7 +38,7 @@ def _homes(spec: ClusterSpec) -> Iterator[Path]:
 
 
 def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
-    """Return each file that goes with ``vm``; raise Refused while anything here may need one."""
+    """Plan to delete the files of the removed ``vm``; raise Refused if one may still be in use."""
     if any(other.name == vm for other in spec.vms):
         raise Refused(
             f"{vm} is still in the pillar", hint="set state: absent for the VM and deploy first"
@@ -80,7 +80,7 @@ def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
 
 
 def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
-    """Delete the files of ``todo``. The XML is the last, so that the next run finds the rest."""
+    """Delete the files in the plan ``todo``. The XML goes last, so a rerun finds what is left."""
     for item in spec.storage.filesystems:
         files.remove(Path(item.mount, f".{vm}.lock"))
     for change in todo.changes:
@@ -93,7 +93,7 @@ def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
 
 def refuse_shared(spec: ClusterSpec, vm: str, path: str) -> None:
     """Raise Refused if another VM needs the file or folder ``path`` of ``vm``."""
-    for home in (home for home in _homes(spec) if home.name != vm):
+    for home in (home for home in _vm_folders(spec) if home.name != vm):
         text = files.read(_xml(home)) or ""
         used = {Path(name).resolve() for name in needed_by(spec, text)}
         if any(it.is_relative_to(Path(path).resolve()) for it in used):
@@ -114,7 +114,7 @@ def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path])
 
 
 def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str]]:
-    """Yield who names which path: resources, the pillar, other VMs, and domains of this host."""
+    """Yield (user, path) for paths named by resources, the pillar, other VMs and local domains."""
     texts = []
     for primitive in cib.parse(pacemaker.require_cib(runner)).iter("primitive"):
         yield from ((primitive.get("id"), value) for value in primitive.xpath("*/nvpair/@value"))
@@ -124,7 +124,7 @@ def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str
     yield from ((f"pool {pool.name}", pool.target or "") for pool in spec.libvirt.pools)
     libvirt = Libvirt(runner)
     texts += libvirt.xmls(list(libvirt.domains())).items()
-    texts += [(home.name, files.read(_xml(home)) or "") for home in _homes(spec) if home.name != vm]
+    texts += [(home.name, files.read(_xml(home)) or "") for home in _vm_folders(spec) if home.name != vm]
     for name, text in texts:
         yield from ((name, path) for path in needed_by(spec, text))
 
@@ -136,7 +136,7 @@ def needed_by(spec: ClusterSpec, text: str, pools: Sequence[str] = ()) -> list[s
 
 
 def _backing_files(spec: ClusterSpec, text: str, pools: Sequence[str]) -> Iterator[str]:
-    """Yield what the qcow2 disks of a domain stand on; only the XML of a running one names that."""
+    """Yield the backing files of a domain's qcow2 disks, which only a live XML lists itself."""
     root = domain.parse(text)
     for path in root.xpath("//disk[driver/@type='qcow2']/source/@file"):
         if (image := images.inspect(path)) and image.refers:
@@ -146,7 +146,7 @@ def _backing_files(spec: ClusterSpec, text: str, pools: Sequence[str]) -> Iterat
 
 
 def _sources(text: str) -> list[str]:
-    """Return the files and devices of a domain's disks; of a running one, backing files too."""
+    """Return the files and devices of a domain's disks. A live XML adds the backing files."""
     return list(domain.parse(text).xpath("//disk//source/@file | //disk//source/@dev"))
 
 

@@ -1,8 +1,8 @@
-"""Moving a disk file of a running VM to another filesystem, or into another format.
+"""Moves a disk file of a running VM to another filesystem, or converts its format.
 
-After the loss of its host a VM starts from the file that its domain XML names, so that one must be
-current at every moment. The guest is therefore paused from the switch to the copy until the XML is
-written. A record in the VM's folder tells the next run which two files to choose between.
+After a host failure a VM starts from the file that its stored XML names, so that file must be
+current at every moment. The guest is therefore paused from the pivot to the copy until the XML is
+written. A record in the VM's folder lets the next run choose between the two files.
 """
 
 from __future__ import annotations
@@ -37,7 +37,10 @@ from kvmha.stack.vms.libvirt.format_virsh import Block
 
 @immutable
 class Move:
-    """``.moving.json``: the disk ``target`` (``vda``) moves from the file ``old`` to ``new``."""
+    """The record of a disk move, stored in ``.moving.json``.
+
+    The disk ``target`` (such as ``vda``) moves from the file ``old`` to the file ``new``.
+    """
 
     target: str
     old: str
@@ -45,7 +48,7 @@ class Move:
 
 
 def begun(spec: ClusterSpec, vm: Vm) -> Move | None:
-    """Return the move that has not ended, if any; raise KvmhaError if its record is damaged."""
+    """Return the unfinished disk move of ``vm`` or None; raise KvmhaError for a damaged record."""
     path = _record(spec, vm)
     hint = (
         f"check {vm.name} as in docs/reference/stored-formats.md#a-damaged-record-of-a-move, "
@@ -80,7 +83,7 @@ def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
 
 
 def require_room(spec: ClusterSpec) -> None:
-    """Raise Refused unless the copies of all VMs fit, whichever nodes make them."""
+    """Raise Refused unless there is space for the disk copies of all VMs, on whichever node."""
     try:
         hint = f"free some space, change fewer disks at once, or {GROW}"
         room.require(_needs(spec), "copying the disks", hint)
@@ -90,7 +93,7 @@ def require_room(spec: ClusterSpec) -> None:
 
 def _needs(spec: ClusterSpec) -> Iterator[tuple[str, int]]:
     for vm in spec.vms:
-        with suppress(KvmhaError, FileNotFoundError):  # its own plan tells; or it has just moved
+        with suppress(KvmhaError, FileNotFoundError):  # its own plan reports it, or it just moved
             for copy in (it for it in places.copies(spec, vm) if _mount_of(spec, it.new)):
                 needed = _used(copy.old)
                 if copy.format == "raw":  # QEMU allocates its holes
@@ -104,7 +107,7 @@ def _used(path: str) -> int:
 
 
 def _mount_of(spec: ClusterSpec, path: str) -> str:
-    """Return the mount point of the pillar that holds ``path``; nothing unless it is mounted."""
+    """Return the mount point of the pillar's filesystem with ``path``; empty if not mounted."""
     above = [item.mount for item in spec.storage.filesystems if path.startswith(f"{item.mount}/")]
     mount = max(above, key=len, default="")
     return mount if host.type_at(mount) else ""
@@ -120,7 +123,7 @@ def move(
     task: Task,
     runner: Runner,
 ) -> float:
-    """Move ``block`` and its snapshots; return the seconds of the guest's pause."""
+    """Move the disk ``block`` and its snapshots; return how many seconds the guest was paused."""
     if not _mount_of(spec, copy.new):
         text = f"the filesystem of {copy.new} is not mounted"
         raise KvmhaError(text, hint="salt-run kvmha.status")
@@ -136,7 +139,7 @@ def move(
         files.make_folder(Path(new).parent)
         with task.keeping_room(new):
             if layer:
-                _copy_below(runner, task, block.path, new)
+                _copy_backing_chain(runner, task, block.path, new)
             else:
                 vm_disks.note_format(spec, vm, new, copy.format)
             blocks.mirror(vm.name, block.target, new, advance, copy.format)
@@ -154,8 +157,8 @@ def move(
     return resumed - paused
 
 
-def _copy_below(runner: Runner, task: Task, old: str, new: str) -> None:
-    """Copy all that the overlay ``old`` stands on, and make the empty overlay ``new`` on that."""
+def _copy_backing_chain(runner: Runner, task: Task, old: str, new: str) -> None:
+    """Copy the backing chain of the overlay ``old``, and create the empty overlay ``new`` on it."""
     top, *below = layers.chain(runner, old)
     stage, total = f"copying the snapshots of {Path(below[-1].path).name}", max(_used(old), 1)
     for layer in below:
@@ -173,10 +176,10 @@ def _copy_below(runner: Runner, task: Task, old: str, new: str) -> None:
 
 
 def finish(runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> float:
-    """End the move that was ``begun``: keep the file that the guest uses, and delete the other.
+    """Finish the recorded disk move: keep the file that the guest uses, and delete the other.
 
-    Of a guest that has stopped or migrated, the XML names that file. Returns the monotonic time at
-    which the guest ran again.
+    If the guest has stopped or migrated, the stored XML decides. Returns the monotonic time at
+    which the guest was resumed.
     """
     record = begun(spec, vm)
     assert record is not None
@@ -213,7 +216,7 @@ def _stored(spec: ClusterSpec, vm: Vm) -> domain_format.Element:
 
 
 def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str, format: str) -> str:
-    """Return the domain XML with the file ``new`` for ``old``; nothing if it does not name that."""
+    """Return the stored XML with the disk file ``old`` replaced by ``new``; empty if not in it."""
     root = _stored(spec, vm)
     named = root.xpath("devices/disk[source/@file=$old]", old=old)
     for disk in named:
@@ -222,14 +225,17 @@ def _xml_with(spec: ClusterSpec, vm: Vm, old: str, new: str, format: str) -> str
 
 
 def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
-    """Tie ``vm`` to where its disks go; in a highstate, no other state may have done that yet."""
+    """Add the constraints between ``vm`` and the filesystems that its disks move to.
+
+    In a highstate, it may be that no other state has added them yet.
+    """
     tie(runner, [it for item in spec.filesystems_of_disks(vm) for it in on_filesystem(vm, item)])
 
 
 def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
-    """Delete the constraints that tie ``vm`` to filesystems which its disks have left.
+    """Delete the constraints between ``vm`` and the filesystems that its disks have left.
 
-    Not before: Pacemaker could unmount one below the running guest.
+    They stay until all disks have moved, or Pacemaker could unmount one under the running guest.
     """
     left = [item for item in spec.storage.filesystems if item not in spec.filesystems_of_disks(vm)]
     if not any(places.copies(spec, vm)):

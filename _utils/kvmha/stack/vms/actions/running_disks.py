@@ -1,4 +1,4 @@
-"""The disks of the VMs that run on this node: are they where, and as large as, the pillar says?"""
+"""Grows, moves and converts the disks of this node's running VMs to match the pillar."""
 
 from __future__ import annotations
 
@@ -33,15 +33,18 @@ _LIVE = Disruption.RELOAD
 
 
 def any_runs(spec: ClusterSpec) -> bool:
-    """Tell whether a VM of the pillar runs here, without asking libvirt."""
+    """Return True if any VM of the pillar runs on this node. Does not call libvirt."""
     return any(Path(f"/run/libvirt/qemu/{vm.name}.xml").exists() for vm in spec.vms)
 
 
 def plan(blocks: Blocks, spec: ClusterSpec, *, copies: bool = True) -> Plan:
-    """Return which disks grow, and with ``copies`` which move; Refused where a file cannot move."""
+    """Plan to grow the disks of running VMs, and with ``copies`` also to move or convert them.
+
+    Raises Refused if a file cannot be moved.
+    """
     plans = []
     for vm, used in _running(blocks, spec):
-        if job := _under_way(spec, vm):
+        if job := _blocking_job(spec, vm):
             plans.append(Plan(notes=(f"{vm.name} is busy with {job}: its disks are skipped",)))
             continue
         plans += [_unfinished(spec, vm), _growth(spec, vm, used)]
@@ -63,8 +66,11 @@ def _running(blocks: Blocks, spec: ClusterSpec) -> list[tuple[Vm, list[Block]]]:
     return [(vm, listed[vm.name]) for vm in spec.vms if vm.name in listed]
 
 
-def _under_way(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the task that has the disks, or the merge that only its own command continues."""
+def _blocking_job(spec: ClusterSpec, vm: Vm) -> str:
+    """Describe the long task or unfinished snapshot deletion that blocks the VM's disks, if any.
+
+    Only the snapshot command itself continues such a deletion.
+    """
     if is_blocking(job := lock.holder(spec.folder_of(vm))):
         return job
     begun = catalogues.read(spec, vm).begun
@@ -82,7 +88,7 @@ def _unfinished(spec: ClusterSpec, vm: Vm) -> Plan:
 def _growth(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Plan:
     changes, impact = [], []
     for disk, block in _too_small(spec, vm, used):
-        if not disk.is_block:  # the file is thin, and takes its room as the guest writes
+        if not disk.is_block:  # the file is thin, and takes up space as the guest writes
             room.require([(block.path, 0)], f"growing {block.target} of {vm.name}")
         address = f"domain:{vm.name}:disk[{block.target}].size"
         old, new = map(values.size, (block.capacity, _size(spec, disk)))
@@ -112,17 +118,17 @@ def apply(
     node: str = "this node",
     copies: bool = True,
 ) -> list[str]:
-    """Do what ``plan`` says; return notes about the pauses."""
+    """Grow, move and convert the disks as ``plan`` lists; return notes on the guests' pauses."""
     notes, running = [], _running(blocks, spec)
     for vm, used in running:
-        if _under_way(spec, vm) or not (_unfinished(spec, vm) or _growth(spec, vm, used)):
+        if _blocking_job(spec, vm) or not (_unfinished(spec, vm) or _growth(spec, vm, used)):
             continue
         with vm_disks.alone(spec, vm):
             guest = Guest(runner, blocks.uri, vm.name)
             notes += snapshots.finish(Machine(runner, spec, vm, guest))
             if moves.begun(spec, vm):
                 moves.finish(runner, blocks, spec, vm)
-            # Sizes are read under the lock: an old value could cut a disk short.
+            # Sizes are read under the lock: a stale value could truncate a disk.
             for disk, block in _too_small(spec, vm, blocks.listed().get(vm.name, ())):
                 Bitmaps(runner, blocks.uri, vm.name).drop_damaged(block.target)
                 blocks.resize(vm.name, block.target, _new_size(spec, disk, block))
@@ -141,7 +147,7 @@ def copy(
     node: str,
 ) -> Plan:
     """Move and convert the disks of ``vm``, as one task; return what was done."""
-    if homes.wanted(spec, vm) is not vm or not any(places.copies(spec, vm)) or _under_way(spec, vm):
+    if homes.wanted(spec, vm) is not vm or not any(places.copies(spec, vm)) or _blocking_job(spec, vm):
         return Plan()
     listed = _misplaced(spec, vm, blocks.listed().get(vm.name, ()))
     if not (subject := ", ".join(block.target for _, block in listed)):
@@ -153,7 +159,7 @@ def copy(
 
 
 def copy_in(task: tasks.Task, runner: Runner, blocks: Blocks, spec: ClusterSpec, vm: Vm) -> Plan:
-    """Do the same as a part of ``task``."""
+    """Move and convert the disks of ``vm`` within the running ``task``; return the changes."""
     if (begun := catalogues.read(spec, vm).begun) or moves.begun(spec, vm):
         hint = begun.command_line(vm.name) if begun else DEPLOY
         raise Refused(f"other work on the disks of {vm.name} was interrupted", hint=hint)
@@ -170,13 +176,13 @@ def copy_in(task: tasks.Task, runner: Runner, blocks: Blocks, spec: ClusterSpec,
 def _misplaced(
     spec: ClusterSpec, vm: Vm, used: Sequence[Block]
 ) -> Iterator[tuple[places.Copy, Block]]:
-    """Yield the copies of the disks that the guest has."""
+    """Yield each pending move or conversion, with the attached disk that it applies to."""
     for due in places.copies(spec, vm):
         yield from ((due, block) for block in used if overlays.base_of(block.path) == due.old)
 
 
 def _too_small(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Iterator[tuple[Disk, Block]]:
-    """Yield the disks that have to grow, found by path: targets follow the order."""
+    """Yield the attached disks that must grow. They are matched by path, as targets can shift."""
     by_path = {overlays.base_of(block.path): block for block in used}
     by_path |= {due.new: block for due, block in _misplaced(spec, vm, used)}
     for disk in vm.disks:
@@ -186,7 +192,7 @@ def _too_small(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Iterator[tup
 
 
 def _size(spec: ClusterSpec, disk: Disk) -> int:
-    """Return the least size that the guest is to see."""
+    """Return the minimum size of ``disk`` in bytes: its own or that of its logical volume."""
     return max([disk.size, *(lv.volume.size for lv in volumes(spec) if lv.name == disk.volume)])
 
 

@@ -1,7 +1,7 @@
-"""Taking a seed from a running VM: docs/adr/0044-the-seed-is-a-virtio-disk.md.
+"""Removes the cloud-init seed from a running VM: docs/adr/0044-the-seed-is-a-virtio-disk.md.
 
-Only the node that runs the VM knows when the guest has let go of the file. Without it, a VM that
-still has it could not migrate.
+Only the node that runs the VM knows when the guest has released the file. If it were deleted
+earlier, the VM could not migrate.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _RELEASE_SECONDS = 30
 
 
 def plan(spec: ClusterSpec) -> Plan:
-    """Return the seeds to take from the VMs that run here, and to delete."""
+    """Plan to detach and delete the cloud-init seeds that this node's VMs no longer need."""
     return Plan(
         tuple(
             Change(Action.DELETE, f"domain:{vm.name}:seed", "a seed", None, Disruption.RELOAD)
@@ -39,22 +39,22 @@ def plan(spec: ClusterSpec) -> Plan:
 
 
 def apply(runner: Runner, spec: ClusterSpec) -> None:
-    """Do what ``plan`` says. Raises KvmhaError, and keeps the file, while a VM needs it."""
+    """Detach and delete the unneeded seeds. Raises KvmhaError, and keeps a seed that is in use."""
     for vm in _with_former_seed(spec):
         with vm_disks.alone(spec, vm):
             path = xml_path(spec, vm)
             if seed_drives(domain.parse(files.read(path) or "", where=path), spec, vm):
                 text = f"cannot delete the seed of {vm.name}: {path} still names it"
                 raise KvmhaError(text, hint=DEPLOY)
-            _take_out(Libvirt(runner), vm, seed_path(spec, vm))
+            _detach(Libvirt(runner), vm, seed_path(spec, vm))
             vm_disks.write_seed(runner, spec, vm, {})
 
 
 def exchange(
     libvirt: Libvirt, spec: ClusterSpec, vm: Vm, former: str, stored: domain.Element
 ) -> None:
-    """Give the running ``vm`` the seed of its XML ``stored`` for that in its ``former`` folder."""
-    _take_out(libvirt, vm, f"{former}/{SEED}")
+    """Detach the seed in the VM's ``former`` folder, and attach the one in the XML ``stored``."""
+    _detach(libvirt, vm, f"{former}/{SEED}")
     running = domain.parse(libvirt.xml(vm.name))
     for drive in [] if seed_drives(running, spec, vm) else seed_drives(stored, spec, vm):
         if f"disk[{target_of(drive)}]" in owned(running):  # else it waits for the next start
@@ -72,7 +72,7 @@ def _with_former_seed(spec: ClusterSpec) -> list[Vm]:
     ]
 
 
-def _take_out(libvirt: Libvirt, vm: Vm, path: str) -> None:
+def _detach(libvirt: Libvirt, vm: Vm, path: str) -> None:
     def drives() -> list[domain.Element]:
         root = domain.parse(libvirt.xml(vm.name))
         return list(root.xpath("devices/disk[source/@file=$path]", path=path))

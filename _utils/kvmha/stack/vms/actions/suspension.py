@@ -1,4 +1,4 @@
-"""The node attribute that suspends a VM's checks. All members get it, so it outlasts a failover."""
+"""Suspends a VM's guest checks with a node attribute, set on all members to survive a failover."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ LONGEST_SECONDS = 24 * 3600
 
 
 def record(runner: Runner, vms: Sequence[str], end: int | None) -> None:
-    """Suspend the checks until ``end``, or resume them; wait until the agents can see it."""
+    """Suspend the guest checks of ``vms`` until the epoch ``end``, or resume them with None.
+
+    Waits until the change is in the CIB, where the resource agents can see it.
+    """
     root = document.parse(pacemaker.require_cib(runner))
     verb = f"--update={end}" if end else "--delete"
     for host in root.xpath("status/node_state[@join='member']/@uname"):

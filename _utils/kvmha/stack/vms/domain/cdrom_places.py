@@ -1,4 +1,4 @@
-"""Where the image of a CD may be."""
+"""The filesystems on which a VM's CD image may be stored."""
 
 from __future__ import annotations
 
@@ -7,7 +7,10 @@ from kvmha.model.vms import Vm
 
 
 def mounts(spec: ClusterSpec, vm: Vm) -> list[str]:
-    """Return where a CD of ``vm`` may be: Pacemaker would unmount other filesystems under it."""
+    """Return the mount points that may hold a CD image of ``vm``: those of its folder and disks.
+
+    Pacemaker could unmount any other filesystem while the VM runs.
+    """
     return [it.mount for it in (spec.filesystem_of(vm), *spec.filesystems_of_disks(vm)) if it]
 
 

@@ -48,12 +48,11 @@ _NAMESPACE = uuid.UUID("5d0f0a4e-3a0f-5a52-8f3c-6b1f6a1f7c11")
 class Observed:
     """The current state of a VM's files.
 
-    ``mounted`` is the kind of filesystem at the mount point, empty when none is; then nothing
-    below is known. ``xml`` is the text of the domain XML, ``is_open`` that others than root may
-    read it, though it can hold passwords. ``images`` has every disk of the
-    spec that exists, by its ``file``. ``leftovers`` are paths that a killed run left. ``disks``
-    is the observed state of its volumes, devices and seed, ``monitor`` the text of the program that
-    asks the guest.
+    ``mounted`` is the filesystem type at the mount point. If it is empty, nothing is mounted and
+    the other fields are unknown. ``xml`` is the text of the domain XML. ``is_open`` is True if
+    users other than root can read it, although it can hold passwords. ``images`` has each existing
+    disk file, by its ``file`` key. ``leftovers`` are paths that a killed run left. ``disks`` is the
+    state of the volumes, devices and seed. ``monitor`` is the text of the guest check script.
     """
 
     mounted: str = ""
@@ -90,7 +89,10 @@ def serial_log(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def _console_log(spec: ClusterSpec, vm: Vm) -> str:
-    """Use the VM's folder only if other nodes read the log: SELinux keeps virtlogd out of it."""
+    """Return the path of the console log: in the VM's folder only if other nodes read it.
+
+    Otherwise it is local, because SELinux keeps virtlogd out of the VM's folder.
+    """
     is_read = vm.heartbeat == "serial"
     return serial_log(spec, vm) if is_read else f"{QEMU_LOGS}/{vm.name}-serial.log"
 
@@ -101,21 +103,24 @@ def domain_uuid(cluster: str, vm: str) -> str:
 
 
 def build(spec: ClusterSpec, vm: Vm) -> domain.Element:
-    """Return the domain XML that ``vm`` wants, without default hardware."""
+    """Build the domain XML of ``vm`` from the pillar alone, without the default hardware."""
     root = _with_settings(_shorthand(spec, identified(spec, vm, None), None), vm)
     merge.mark_owned(root)
     return root
 
 
 def _with_settings(root: domain.Element, vm: Vm) -> domain.Element:
-    """Return a copy of ``root`` with ``vm.domain`` laid over it; without that, ``root`` itself."""
+    """Return a copy of ``root`` with ``vm.domain`` merged in, or ``root`` if that is not set."""
     if vm.domain is None:
         return root
     return merge.merge(root, domain_desired_xml.encode(vm.domain))
 
 
 def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> domain.Element:
-    """Return the XML for the VM's shorthand keys; its media are named as in ``stored``."""
+    """Build the XML from the VM's pillar keys other than ``domain``.
+
+    Media keep the target names that they have in the XML ``stored``.
+    """
     settings = vm.domain or Domain()
     root = etree.Element("domain", type=vm.type)
     domain.add(root, "name", vm.name)
@@ -134,7 +139,7 @@ def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> doma
     desired_disks.add(devices, spec, vm, stored)
     _add_interfaces(devices, vm)
     _add_serial(devices, spec, vm)
-    _add_watching(devices, vm)
+    _add_agent_and_watchdog(devices, vm)
     if not settings.whole:
         domain.add(devices, "memballoon", model="virtio")
     return root
@@ -143,9 +148,10 @@ def _shorthand(spec: ClusterSpec, vm: Vm, stored: domain.Element | None) -> doma
 def complete(
     spec: ClusterSpec, vm: Vm, stored: domain.Element | None, offers: Offers | None
 ) -> domain.Element:
-    """Return the domain XML to store in place of ``stored``.
+    """Return the complete domain XML of ``vm``: the pillar merged into the XML ``stored``.
 
-    ``offers`` are needed where hardware is to be chosen; without them the choice is described.
+    ``offers``, the hardware that the hosts support, is needed to choose a CPU model or machine
+    type. Without it, as in a preview, the XML only describes that choice.
     """
     named = identified(spec, vm, stored)
     root = _shorthand(spec, named, stored)
@@ -180,21 +186,21 @@ def stored_root(spec: ClusterSpec, vm: Vm, observed: Observed) -> domain.Element
 
 
 def chooses_hardware(spec: ClusterSpec, vm: Vm, observed: Observed) -> bool:
-    """Return True if writing the XML of ``vm`` fixes its CPU model or machine type."""
+    """Return True if writing the XML of ``vm`` involves choosing its CPU model or machine type."""
     stored = stored_root(spec, vm, observed)
     return recorded(complete(spec, vm, stored, None)) not in (None, recorded(stored))
 
 
 def _add_defaults(root: domain.Element, vm: Vm, arch: str) -> None:
-    """Add the settings that most guests need, in the place of libvirt's defaults.
+    """Add the settings that most guests need, in place of libvirt's defaults.
 
-    A domain that ends stays ended: only the cluster starts it again, perhaps elsewhere.
+    libvirt never restarts a domain that has stopped: only the cluster does, perhaps elsewhere.
     """
     machine = {"machine": vm.machine} if vm.machine else {}
     domain.add(domain.add(root, "os"), "type", "hvm", arch=arch, **machine)
     if arch in ("x86_64", "i686", "aarch64"):
         features = domain.add(root, "features")
-        domain.add(features, "acpi")  # without it a guest does not hear `virsh shutdown`
+        domain.add(features, "acpi")  # without it a guest ignores `virsh shutdown`
         if arch != "aarch64":
             domain.add(features, "apic")
     domain.add(root, "clock", offset="utc")
@@ -235,7 +241,7 @@ def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
 def desired_xml(
     spec: ClusterSpec, vm: Vm, observed: Observed, offers: Offers | None = None
 ) -> str | None:
-    """Return the text that the domain XML must get, None where it is in the desired state."""
+    """Return the new text of the VM's domain XML, or None if the stored one needs no change."""
     if not _xml_changes(spec, vm, observed, []):
         return None
     return domain.render(complete(spec, vm, stored_root(spec, vm, observed), offers or {}))
@@ -297,9 +303,9 @@ def _xml_changes(spec: ClusterSpec, vm: Vm, observed: Observed, advice: list[str
 
 
 def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Change]:
-    """Return the update of the ownership record, for an XML that needs no other change.
+    """Return the update of the list of values that kvmha owns, if the XML has no other change.
 
-    Without it a value that was there before the pillar named it would never leave with it.
+    Without it, a value that existed before the pillar set it would not be removed with its key.
     """
     was, now = merge.owned(old), merge.owned(new)
     if was == now:
@@ -350,7 +356,7 @@ def _add_serial(devices: domain.Element, spec: ClusterSpec, vm: Vm) -> None:
     domain.add(element, "target", port="0")
 
 
-def _add_watching(devices: domain.Element, vm: Vm) -> None:
+def _add_agent_and_watchdog(devices: domain.Element, vm: Vm) -> None:
     """Add the guest agent's channel, whose socket libvirt chooses, and the watchdog."""
     if vm.monitor is not None and vm.monitor.guest_agent:
         desired_hardware.add_agent_channel(devices)

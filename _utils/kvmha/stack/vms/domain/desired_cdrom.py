@@ -1,7 +1,7 @@
-"""The CD drive in a domain XML. Of pillar and command, the later one decides its medium.
+"""The CD drive in a domain XML. Its medium is set by the pillar or a command, whichever came last.
 
-A command records the pillar's medium in the metadata. While the pillar names that one, it has not
-been edited, and a deployment keeps the command's.
+A command that changes the medium records the pillar's medium in the metadata. As long as the pillar
+still names that one, it has not been edited, and a deployment keeps the command's medium.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ _IDE = ["hdd", "hdc"]
 
 
 def drive_of(root: Element | None) -> Element | None:
-    """Return the drive of a domain, or None."""
+    """Return the CD drive that kvmha manages in the domain ``root``, or None."""
     return None if root is None else next(iter(select(root, DRIVE)), None)
 
 
 def medium_in(drive: Element | None) -> str:
-    """Return the file in a drive, or nothing."""
+    """Return the path of the image in a CD drive, or an empty string."""
     return "" if drive is None else str(select(drive, "string(source/@file)"))
 
 
@@ -63,39 +63,39 @@ def add_drive(root: Element, vm: Vm, stored: Element | None) -> None:
 
 
 def restore_formats(stored: Element) -> None:
-    """Give the pillar's CD drives their format back: libvirt 11 leaves it out of an empty one."""
+    """Add ``type='raw'`` again to the pillar's CD drives: libvirt 11 drops it from empty ones."""
     for driver in select(stored, "devices/disk[@device='cdrom']/driver[not(@type)]"):
         if f"disk[{target_of(driver.getparent())}].driver@type" in owned(stored):
             driver.set("type", "raw")
 
 
 def emptied(stored: Element) -> Element:
-    """Return ``stored`` for a merge, which must leave the medium to ``load``."""
-    if not medium_in(drive_of(stored)) and _replaced(stored) is None:
+    """Return the XML ``stored`` with an empty CD drive, for merging. ``load`` then fills it."""
+    if not medium_in(drive_of(stored)) and _replaced_medium(stored) is None:
         return stored
     root = copy.deepcopy(stored)
     etree.strip_elements(root, RECORD)
     for drive in select(root, DRIVE):
-        _put(drive, "")
+        _set_medium(drive, "")
     return root
 
 
 def load(root: Element, vm: Vm, stored: Element | None) -> None:
-    """Insert the pillar's medium, or else the one that has replaced it in ``stored``."""
+    """Insert the pillar's medium into the drive, unless a command has replaced it in ``stored``."""
     if (drive := drive_of(root)) is None:
         return
     if vm.cdrom:
-        _put(drive, vm.cdrom)
-    if stored is not None and _replaced(stored) == medium_in(drive):
+        _set_medium(drive, vm.cdrom)
+    if stored is not None and _replaced_medium(stored) == medium_in(drive):
         override(root, medium_in(drive_of(stored)))
 
 
 def override(root: Element, path: str) -> None:
-    """Insert ``path``, or eject without one, until the pillar's ``cdrom`` changes."""
-    drive, of_pillar = drive_of(root), _replaced(root)
+    """Insert the image ``path``, or eject if it is empty, until the pillar's ``cdrom`` changes."""
+    drive, of_pillar = drive_of(root), _replaced_medium(root)
     if of_pillar is None:
         of_pillar = medium_in(drive)
-    _put(drive, path)
+    _set_medium(drive, path)
     etree.strip_elements(root, RECORD)
     if path != of_pillar:
         metadata, *_ = root.findall("metadata") or [domain.add(root, "metadata")]
@@ -103,8 +103,8 @@ def override(root: Element, path: str) -> None:
 
 
 def inserted(vm: Vm, stored: Element) -> str:
-    """Return the medium of a command that a deployment keeps, or nothing."""
-    return medium_in(drive_of(stored)) if _replaced(stored) == vm.cdrom else ""
+    """Return the image that a command has inserted, if a deployment would keep it; else empty."""
+    return medium_in(drive_of(stored)) if _replaced_medium(stored) == vm.cdrom else ""
 
 
 def _has_own_cd(root: Element, vm: Vm) -> bool:
@@ -114,19 +114,19 @@ def _has_own_cd(root: Element, vm: Vm) -> bool:
     return any(not it or (it != vm.driver_disk and not it.endswith(f"/{SEED}")) for it in media)
 
 
-def _replaced(root: Element) -> str | None:
+def _replaced_medium(root: Element) -> str | None:
     record = root.find(f"metadata/{RECORD}")
     return None if record is None else str(record.get("replaces", ""))
 
 
-def _put(drive: Element, path: str) -> None:
+def _set_medium(drive: Element, path: str) -> None:
     etree.strip_elements(drive, "source")
     if path:  # libvirt starts and migrates the VM with an empty drive if the file is gone
         domain.add(drive, "source", file=path, startupPolicy="optional")
 
 
 def _target(root: Element, stored: Element | None) -> str:
-    """Return the drive's present name if that still fits, or else a free one."""
+    """Return the CD drive's target name: its current one if still usable, or else a free one."""
     targets = "devices/disk/target/@dev"
     own = [] if stored is None else select(stored, f"{DRIVE}/target/@dev")
     others = set() if stored is None else {*select(stored, targets)} - {*own}

@@ -1,7 +1,7 @@
-"""The disks of a VM: what they become in its domain XML, and what has to be done to them.
+"""Builds the disks in a VM's domain XML, and plans the work on its volumes, devices and seed.
 
-What was begun on a volume or device, and what was finished, is kept in ``disks.json`` beside the
-domain XML, since a device, unlike a file, cannot be made under another name first.
+``disks.json``, beside the domain XML, records which volumes and devices were begun and finished.
+Unlike a file, a device cannot be written under a temporary name first.
 """
 
 from __future__ import annotations
@@ -43,10 +43,10 @@ _TARGETS = {
 
 @immutable
 class Block:
-    """What was seen of a volume or device: its size, what it carries, how far a run got with it.
+    """The observed state of a volume or device: size, signatures, and kvmha's progress in writing.
 
-    A volume that is not active here has the size 0: nothing else is known of it. ``stamp`` is what
-    consent is bound to.
+    A volume that is not active here has size 0, and nothing else is known of it. ``stamp``
+    identifies the content, to which the user's consent to overwrite it is bound.
     """
 
     size: int = 0
@@ -57,11 +57,11 @@ class Block:
 
 @immutable
 class ObservedDisks:
-    """What was seen of a VM's disks beside its image files.
+    """The observed state of a VM's volumes, devices, cloud-init seed and installation.
 
-    ``blocks`` by the disks' place; ``seed`` and ``wanted_seed`` are digests, empty for none,
-    and never shown: passwords in a seed could be guessed by them;
-    ``install`` is what the record says of the installer.
+    ``blocks`` is keyed by ``Disk.place``. ``seed`` and ``wanted_seed`` are digests of the current
+    and the desired seed, empty for none. They are never shown, as they would allow guessing the
+    passwords in a seed. ``install`` is the installer's recorded progress.
     """
 
     blocks: Mapping[str, Block] = field(default_factory=dict)
@@ -71,7 +71,7 @@ class ObservedDisks:
 
     @property
     def lacks_seed(self) -> bool:
-        """Whether a seed has to be written. One that has left goes in ``seeds``."""
+        """Whether the seed is missing or outdated. ``actions.seeds`` removes unneeded ones."""
         return self.wanted_seed not in ("", self.seed)
 
 
@@ -93,7 +93,7 @@ def new_format(vm: Vm, disk: Disk) -> str:
 
 
 def driver_type(vm: Vm, disk: Disk) -> str:
-    """Return the format that ``domain`` sets for ``disk``, if any."""
+    """Return the image format that the pillar key ``domain`` sets for ``disk``, if any."""
     return next((str(entry.driver.get("type", "")) for entry in _settings(vm, disk)), "")
 
 
@@ -103,7 +103,7 @@ def _settings(vm: Vm, disk: Disk) -> list[DomainDisk]:
 
 
 def stem(path: str) -> str:
-    """Return the part of a file's name that a conversion keeps."""
+    """Return ``path`` without its format suffix (``.raw``, ``.img`` or ``.qcow2``)."""
     return re.sub(r"\.(raw|img|qcow2)\Z", "", path)
 
 
@@ -127,10 +127,10 @@ def seed_drives(root: Any, spec: ClusterSpec, vm: Vm) -> list[Any]:
 
 
 def seed_texts(vm: Vm) -> dict[str, str]:
-    """Return the files of the NoCloud seed as the pillar says them; none when there is no seed.
+    """Return the files of the cloud-init NoCloud seed, as set in the pillar; empty without one.
 
-    Source: cloud-init's documentation of the NoCloud datasource: ``user-data`` and
-    ``meta-data`` have to be there, ``network-config`` may.
+    Source: cloud-init's documentation of the NoCloud datasource: ``user-data`` and ``meta-data``
+    are required, ``network-config`` is optional.
     """
     seed = vm.seed
     if not (seed.user_data or seed.meta_data or seed.network_config):
@@ -174,10 +174,11 @@ def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
 
 
 def _error_policy(vm: Vm, disk: Disk, target: str, stored: Any) -> dict[str, str]:
-    """Let a failed write pause the guest, which the resource agent resumes: no write is lost.
+    """Return the driver attributes that pause the guest on a write error, so no write is lost.
 
-    A bad sector must not pause it for ever, so failed reads still reach it. So do all errors of a
-    disk that guests share. A policy from the pillar, or one that was set by hand, stays.
+    The resource agent resumes it. Read errors still reach the guest, because a bad sector must not
+    pause it indefinitely. A disk that guests share reports all errors. A policy from the pillar, or
+    one that was set by hand, is kept.
     """
     entries = _settings(vm, disk)
     if any(disk_sources.is_shared(it) or "error_policy" in it.driver for it in entries):
@@ -190,7 +191,7 @@ def _error_policy(vm: Vm, disk: Disk, target: str, stored: Any) -> dict[str, str
 
 
 def _driver_drives(spec: ClusterSpec, vm: Vm, stored: Any) -> list[str]:
-    """Return the target of a former ``driver_disk``: another image goes into the same drive."""
+    """Return the CD drives that hold a former ``driver_disk``, so the new image can reuse one."""
     if stored is None:
         return []
     entries = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
@@ -205,9 +206,10 @@ def _driver_drives(spec: ClusterSpec, vm: Vm, stored: Any) -> list[str]:
 
 
 def _seed_bus(spec: ClusterSpec, vm: Vm, stored: Any) -> str:
-    """Return the bus that the seed has, or else virtio: cloud kernels have no driver for SATA.
+    """Return the bus for the seed: its current one, or else virtio or SATA.
 
-    A guest that boots from SATA or IDE may have none for virtio.
+    Cloud kernels have no driver for SATA, so virtio is the default. A guest that boots from SATA or
+    IDE gets SATA, as it may have no driver for virtio.
     """
     for drive in [] if stored is None else seed_drives(stored, spec, vm):
         return "sata" if drive.get("device") == "cdrom" else "virtio"
@@ -227,9 +229,10 @@ def put_seed_last(root: Any, spec: ClusterSpec, vm: Vm) -> None:
 def add_medium(
     devices: Any, path: str, had: Mapping[str, str] | None = None, bus: str = "sata"
 ) -> Any:
-    """Add a CD-ROM, or on virtio a disk; return its element. ``had`` is file by target.
+    """Add the image ``path`` as a CD-ROM, or on virtio as a disk; return the new element.
 
-    It is read-only, so it takes no lease, and libvirt lets it migrate whatever its cache.
+    ``had`` maps the existing targets to their files, so that a medium keeps its target. The medium
+    is read-only, so it takes no lease, and libvirt lets it migrate with any cache mode.
     """
     used = {target.get("dev") for target in devices.iterfind("disk/target")}
     free = [name for name in _TARGETS[bus] if name not in used]
@@ -246,10 +249,10 @@ def add_medium(
 def changes(
     spec: ClusterSpec, vm: Vm, observed: ObservedDisks, notes: list[str], *, files: bool
 ) -> list[Change]:
-    """Return what has to be done to the volumes, devices, seed and by the installer of ``vm``.
+    """Plan the changes to the volumes, devices and seed of ``vm``, and its installation.
 
-    ``files`` tells whether any of its image files is there. Raises Refused for a device with
-    content that nobody gave up, KvmhaError for one that is too small.
+    ``files`` is True if any of its image files exists. Raises Refused for a device with data that
+    the user has not consented to overwrite, and KvmhaError for one that is too small.
     """
     refused: list[Objection | None] = []
     planned = []
@@ -276,11 +279,11 @@ def changes(
 
 
 def installs(vm: Vm, observed: ObservedDisks, *, files: bool) -> bool:
-    """Tell whether the installer has to run: all disks are new, or it was begun and cut short."""
+    """Return True if the installer must run: all disks are new, or its run was interrupted."""
     known = files or any(
         observed.blocks.get(disk.place, Block()).record == FINISHED for disk in block_disks(vm)
     )
-    taken = any(disk.existing for disk in vm.disks)  # perhaps after an installer was cut short
+    taken = any(disk.existing for disk in vm.disks)  # perhaps after an interrupted installation
     if not vm.install.is_wanted or observed.install == FINISHED or taken:
         return False
     return observed.install == STARTED or not known

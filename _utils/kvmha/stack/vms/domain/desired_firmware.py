@@ -1,4 +1,4 @@
-"""What a domain XML says so that its UEFI variables and TPM state lie in the VM's folder."""
+"""The domain XML settings that keep a VM's UEFI variables and TPM state in its folder."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ EMULATED = "devices/tpm/backend[@type='emulator']"
 
 
 def in_folder(root: Element, spec: ClusterSpec, vm: Vm) -> Element:
-    """Make the final domain XML ``root`` keep the state of ``vm`` in its folder; return it.
+    """Edit the domain XML ``root`` to keep UEFI and TPM state in the VM's folder; return it.
 
-    A place that somebody has chosen stays. A domain without such state is not changed.
+    A path that the user has chosen is kept. A domain without such state is not changed.
     """
     folder, system = spec.folder_of(vm), root.find("os")
     if store := store_name(root, folder):
@@ -49,9 +49,10 @@ def store_path(root: Element) -> str:
 
 
 def store_name(root: Element, folder: str) -> str:
-    """Return the name of the variable store that kvmha keeps in ``folder``, or nothing.
+    """Return the name of the NVRAM file that kvmha keeps in ``folder``, or an empty string.
 
-    That is libvirt's own store. Another file may be shared with other domains, and is left alone.
+    Only a file with libvirt's default name counts. Any other may be shared with other domains, and
+    is left alone.
     """
     has_none = "os/loader[@stateless='yes' or @readonly='no'] | os/nvram[@type!='file']"
     if not is_uefi(root) or root.xpath(has_none):
@@ -66,12 +67,12 @@ def store_name(root: Element, folder: str) -> str:
 
 
 def has_tpm(root: Element) -> bool:
-    """Return True if the domain has an emulated TPM whose place libvirt chooses."""
+    """Return True if the domain has an emulated TPM with its state at libvirt's default path."""
     return bool(root.xpath(f"{EMULATED}[not(source)]"))
 
 
 def features(root: Element) -> list[str]:
-    """Return the choices of ``Platform.optional`` that the domain needs."""
+    """Return the optional package groups (``uefi``, ``tpm``) that the domain needs."""
     needed = {"uefi": is_uefi(root), "tpm": root.find(EMULATED) is not None}
     return [name for name, is_needed in needed.items() if is_needed]
 

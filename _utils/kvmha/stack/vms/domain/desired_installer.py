@@ -1,4 +1,4 @@
-"""The domain of an installer: how it boots, and where its console goes."""
+"""Builds the domain XML in which a VM's installer runs: its boot settings and its console."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ def task_changes(vm: Vm) -> set[str]:
 def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> domain.Element:
     """Turn ``root``, the domain XML of ``vm``, into that of its installer; return it.
 
-    ``paths`` has ``iso``, or ``kernel`` and ``initrd``, and perhaps ``answers``. The domain
-    ends with the installer's first restart: the installed system is the cluster's to start.
-    It boots in the place of whatever the VM's own domain says, and sees no disks but its seed and
-    ``vms[].disks[]``: those of ``domain`` may hold data, and an unattended installer asks nobody.
+    ``paths`` has ``iso``, or ``kernel`` and ``initrd``, and perhaps ``answers``. These replace the
+    VM's own boot settings. The domain ends at the installer's first reboot, because the cluster
+    starts the installed system. It gets only the seed and ``vms[].disks[]``: disks under ``domain``
+    may hold data, which an unattended installer would overwrite without asking.
     """
     new = {target for _, target in disk_sources.targets(vm)}
     for disk in root.xpath("devices/disk[not(@device) or @device='disk' or @device='lun']"):
@@ -35,7 +35,7 @@ def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> doma
         if disk.find("target").get("dev") not in new and not is_seed:
             disk.getparent().remove(disk)
     unwanted = "on_reboot | os/boot | os/kernel | os/initrd | os/cmdline | */*/boot"
-    # A panic is not the installer's end, and it may look for its files in the first drive only.
+    # A panic must not count as the installer's end. An installer may search only the first drive.
     for child in root.xpath(f"{unwanted} | devices/panic | {DRIVE}"):
         child.getparent().remove(child)
     domain.add(root, "on_reboot", "destroy")
@@ -54,16 +54,16 @@ def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> doma
 
 
 def drop_host_devices(root: domain.Element) -> None:
-    """Remove what is passed through: on another host, its address names another device."""
+    """Remove the passthrough devices: on another host, their addresses name other devices."""
     for device in root.xpath("devices/hostdev | devices/interface[@type='hostdev']"):
         device.getparent().remove(device)
 
 
 def chosen_entry(vm: Vm, first: Entry | None) -> Entry | None:
-    """Return the entry of the ISO image to boot directly; None to run its own boot loader.
+    """Return the ISO's GRUB entry for direct kernel boot, or None to use its own boot loader.
 
-    SUSE's menus wait for a key, so an answer file alone is reason enough there. Raises KvmhaError
-    for a ``cmdline`` that no kernel would get.
+    Direct boot is for ``install.cmdline``, and for SUSE with an answer file, because SUSE's menus
+    wait for a key. Raises KvmhaError if ``cmdline`` is set and the ISO has no such entry.
     """
     if vm.install.cmdline and first is None:
         raise KvmhaError(
@@ -75,7 +75,10 @@ def chosen_entry(vm: Vm, first: Entry | None) -> Entry | None:
 
 
 def command_line(vm: Vm, entry: Entry) -> str:
-    """Return the entry's arguments, then kvmha's, then the pillar's; the last of a name wins."""
+    """Return the installer's kernel command line.
+
+    It has the GRUB entry's arguments, then kvmha's, then the pillar's; the last of a name wins.
+    """
     arguments = list(entry.arguments)
     end = next((i for i, word in enumerate(arguments) if word in ("--", "---")), len(arguments))
     ours = ["console=ttyS0", *(_SUSE_ARGUMENTS if _is_suse(entry) else ())]

@@ -1,8 +1,9 @@
-"""The program that asks a guest whether it works, which VirtualDomain runs at every monitor.
+"""Generates the guest health check script, which VirtualDomain runs at every monitor operation.
 
-One file for each VM, whole in itself, beside its domain XML: it reaches all nodes at once, and
-only HTTPS and ping need a package on them. It is bash, because each fork counts where hosts are
-busy: a serial line costs one program, a port two. ``agents/vm/guest_check.sh`` reads its status.
+Each VM has one self-contained script beside its domain XML. So it reaches all nodes at once, and
+only HTTPS and ping need a package on them. It is bash, because each fork counts on a busy host: a
+serial check costs one program, a port check two. ``agents/vm/guest_check.sh`` reads its exit
+status.
 """
 
 from __future__ import annotations
@@ -207,11 +208,11 @@ _PROVOCATION = """
 
 
 def script(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the text of the program that asks the guest of ``vm``.
+    """Return the text of the guest health check script for ``vm``.
 
-    It goes on asking until all is true, or ``monitor.timeout`` is over. Except during a start, a
-    guest also passes if a job or libvirt kept it from answering. Raises ValueError for a VM without
-    ``monitor``.
+    The script retries until all checks pass, or ``monitor.timeout`` is over. Except during a start,
+    a guest also passes if a job or libvirt kept it from responding. Raises ValueError for a VM
+    without ``monitor``.
     """
     if vm.monitor is None:
         raise ValueError(f"vm {vm.name} has no monitor")
@@ -239,10 +240,10 @@ def script(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def changes(spec: ClusterSpec, vm: Vm, observed: str | None) -> list[Change]:
-    """Return what has to change about the program of ``vm``; ``observed`` is its text.
+    """Plan the update of the guest check script of ``vm``; ``observed`` is its current text.
 
-    One that is no longer wanted stays: the cluster may run it until its CIB says otherwise, and
-    a missing program would be taken for a guest that hangs.
+    A script that is not needed any more is kept: the cluster may run it until the CIB is updated,
+    and a missing script would be taken for a hung guest.
     """
     if vm.monitor is None or observed == script(spec, vm):
         return []

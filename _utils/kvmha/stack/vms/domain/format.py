@@ -22,7 +22,7 @@ from kvmha.core.plan import Action, Change
 from kvmha.stack.vms.domain import defaults, match
 
 Element: TypeAlias = Any  # lxml brings no types
-# Address, element, attribute (empty for the element's text), and what it says.
+# Address, element, attribute (empty for the element's text), and the value.
 Value: TypeAlias = tuple[str, Element, str, str]
 
 NAMESPACE = "urn:kvmha:domain:1"
@@ -31,7 +31,7 @@ _OUR_METADATA = re.compile(r"\{urn:kvmha:\w+:(\d{1,9})\}")  # with the version o
 _UNFINISHED = "unfinished-restore"
 _ALONE = ".//*[not(*)]/comment() | .//*[not(*)]/processing-instruction()"
 _WRAPPERS = ("domain", "devices")
-# Each is told as a whole when it comes or goes.
+# Adding or removing one of these devices is reported as a single change.
 _KEYED = ("disk", "interface", "channel", "watchdog", "hostdev")
 
 
@@ -65,7 +65,7 @@ def unfinished(name: str, command: str) -> str:
 
 
 def is_unfinished(text: str) -> bool:
-    """Return True for a text from ``unfinished``."""
+    """Return True if ``text`` is the placeholder XML of a VM whose restore has not finished."""
     return text.startswith(f"<{_UNFINISHED}")
 
 
@@ -82,19 +82,19 @@ def add(parent: Element, tag: str, text: str | None = None, **attributes: str) -
 
 
 def devices_by_name(root: Element) -> dict[str, Element]:
-    """Return the devices of a domain by the names that addresses begin with."""
+    """Return the device elements of a domain by name, such as ``disk[vda]``."""
     return dict(_device_list(root))
 
 
 def values(root: Element) -> dict[str, str]:
-    """Return every value of a domain XML by its address, our marker and passwords left out."""
+    """Return every value of a domain XML by address, without passwords and the ownership record."""
     return {path: secrets.shown(name, value) or "" for path, _, name, value in walk(root)}
 
 
 def diff(name: str, old: Element, new: Element) -> list[Change]:
     """Return the differences between two XMLs of domain ``name``.
 
-    A whole disk or interface that comes or goes is one change.
+    Adding or removing a whole disk or interface is one change.
     """
     was, now = ({path: value for path, _, _, value in walk(root)} for root in (old, new))
     had, has = _devices(old), _devices(new)
@@ -145,12 +145,15 @@ def _devices(root: Element) -> set[str]:
 
 
 def device_of(address: str) -> str:
-    """Return the first step of an address: names in brackets may hold dots."""
+    """Return the first part of an address: ``disk[hda]`` for ``disk[hda].source@file``.
+
+    A name in brackets may contain dots.
+    """
     return re.split(r"[.@](?![^\[]*\])", address, maxsplit=1)[0]
 
 
 def walk(element: Element) -> list[Value]:
-    """Return every value of ``element`` but our mark."""
+    """Return every attribute and text in ``element``, except for kvmha's ownership record."""
     found: list[Value] = []
     _collect(element, "", found)
     return found

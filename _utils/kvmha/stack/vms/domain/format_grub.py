@@ -1,4 +1,4 @@
-"""The boot menu of an installation medium."""
+"""Parses the GRUB menu of an installation medium."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Entry:
 
 
 def first_linux(text: str) -> Entry | None:
-    """Return the first entry that boots a kernel, which "Boot from Hard Disk" does not.
+    """Return the first GRUB entry that boots a kernel, skipping "Boot from Hard Disk"; or None.
 
     Variables count as empty: the menus set them only when another boot loader has called them.
     """

@@ -1,4 +1,4 @@
-"""The first contents of a VM's disks: images, the seed, and the work of an unattended installer."""
+"""Fills a VM's new disks: from images, with the cloud-init seed, or by an unattended installer."""
 
 from __future__ import annotations
 
@@ -20,11 +20,12 @@ from kvmha.stack.vms.files.tasks.tasks import Task
 
 @immutable
 class Minion:
-    """What Salt does for a VM on this node.
+    """The Salt minion's services that are needed to create a VM on this node.
 
-    ``name`` is the minion's id. ``fetch`` returns the path here of an image that the pillar names,
-    ``read_text`` a text that it holds or names. ``on_progress`` takes lines, ``percents`` returns
-    what takes the percents of a task. The deployment installs the ``deferred`` VMs at its end.
+    ``name`` is the minion's id. ``fetch`` returns the local path of an image that the pillar names.
+    ``read_text`` returns a text that the pillar contains or refers to. ``on_progress`` receives
+    progress lines, and ``percents`` returns the percentage callback for a task. The ``deferred``
+    VMs are installed at the end of the deployment.
     """
 
     name: str
@@ -45,7 +46,10 @@ def fill_disks(
     xml: str,
     task: Task | None,
 ) -> None:
-    """Make the missing disks of ``vm`` and its seed; in a ``task``, then run its installer."""
+    """Create the missing disks and the cloud-init seed of ``vm``.
+
+    With a ``task``, also run the VM's installer if that is due.
+    """
     installs = desired_disks.installs(vm, observed.disks, files=bool(observed.images))
     if installs:
         vm_disks.note_install(cluster, vm, desired_disks.STARTED)
@@ -65,12 +69,12 @@ def fill_disks(
                     path,
                     format=disk.format,
                     size=disk.size,
-                    source=_image(minion, disk),
+                    source=_fetch_image(minion, disk),
                     owner=minion.name,
                     on_progress=on_percent(disk),
                 )
         for disk in blocks:
-            source = _image(minion, disk)
+            source = _fetch_image(minion, disk)
             vm_disks.make_block(
                 runner, cluster, vm, disk, source=source, on_progress=on_percent(disk)
             )
@@ -88,8 +92,8 @@ def fill_disks(
             )
 
 
-def _image(minion: Minion, disk: Disk) -> str:
-    """Return the path on this node of what ``disk`` is filled from, its checksum verified."""
+def _fetch_image(minion: Minion, disk: Disk) -> str:
+    """Fetch the source image of ``disk``, verify any checksum, and return its local path."""
     path = minion.fetch(disk.source)
     if disk.checksum:
         images.verify(path, disk.checksum)
@@ -97,6 +101,6 @@ def _image(minion: Minion, disk: Disk) -> str:
 
 
 def seed_texts(minion: Minion, vm: Vm) -> dict[str, str]:
-    """Return the files of the seed, fetched."""
+    """Fetch the files of the VM's cloud-init seed; return their contents by name."""
     texts = desired_disks.seed_texts(vm)
     return {name: minion.read_text(source) for name, source in texts.items()}

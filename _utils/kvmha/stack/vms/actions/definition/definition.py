@@ -1,4 +1,4 @@
-"""A VM on its shared filesystem: what there is of its folder, disks and domain XML; making it."""
+"""Plans and writes a VM's folder, disks and domain XML on its shared filesystem."""
 
 from __future__ import annotations
 
@@ -54,10 +54,10 @@ _Planned = tuple[Plan, domain.Observed, tuple[domain_live.LiveChange, ...]]
 def pending(
     runner: Runner, cluster: ClusterSpec, *, planned: bool = False
 ) -> dict[str, tuple[str, ...]]:
-    """Return, for each VM that runs here, what of its domain XML it takes when it next starts.
+    """Return the XML changes that wait for a restart, for each VM that runs on this node.
 
-    ``planned``: of the XML that a deployment would write. Raises KvmhaError where the filesystem of
-    one does not answer.
+    With ``planned``, compare with the XML that a deployment would write, not the stored one. Raises
+    KvmhaError if a VM's filesystem does not respond.
     """
     compared = live_changes.compare_all(Libvirt(runner), cluster, planned=planned)
     listed = {vm: tuple(it.text() for it in live.outstanding) for vm, live in compared.items()}
@@ -65,9 +65,9 @@ def pending(
 
 
 def serial_output(cluster: ClusterSpec, vm: Vm) -> tuple[int, str]:
-    """Return how many bytes the guest has written to its serial console, and its last whole line.
+    """Return the size in bytes of the guest's serial log, and its last complete line.
 
-    Raises KvmhaError where the filesystem of ``vm`` does not answer.
+    Raises KvmhaError if the filesystem of ``vm`` does not respond.
     """
     filesystem = cluster.filesystem_of(vm)
     if filesystem:
@@ -76,9 +76,9 @@ def serial_output(cluster: ClusterSpec, vm: Vm) -> tuple[int, str]:
 
 
 def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: bool) -> Plan:
-    """Return what is missing of ``vm``; with ``live`` also what it takes at once, if it runs here.
+    """Plan the changes that bring the files of ``vm`` in line with the pillar. Changes nothing.
 
-    Changes nothing.
+    With ``live``, include the changes to the running domain, if the VM runs on this node.
     """
 
     def missing() -> Plan:
@@ -90,7 +90,7 @@ def plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, *, live: 
 
 
 def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
-    """Return the sizes and places of the files of ``vm`` that a deployment leaves as they are."""
+    """Return a note for each disk file of ``vm`` that a deployment will not resize or move."""
     if lines := list(unless_busy(cluster.folder_of(vm), Plan).notes):
         return lines
     placed = places.as_placed(cluster, vm)
@@ -108,9 +108,12 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
 
 
 def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused for a VM without XML that would get empty or outdated disks."""
+    """Raise Refused if the XML of ``vm`` is missing and a new one would lose sight of its data.
+
+    The VM would get empty or outdated disks. Also refuses a VM that has an XML in two folders.
+    """
     if Path(xml_path(cluster, vm)).exists():
-        _refuse_two_homes(cluster, vm)
+        _refuse_two_folders(cluster, vm)
         return
     pending_adoption.refuse(cluster, vm)
     if catalogues.names(cluster, vm):
@@ -119,7 +122,7 @@ def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
             hint="restore it: see docs/how-to/snapshots.md#files",
         )
     others = {item.mount: f"filesystem: {item.name}" for item in cluster.storage.filesystems}
-    if _home(cluster, vm)[1] and (former := homes.configured().get(vm.name)):
+    if _filesystem_and_type(cluster, vm)[1] and (former := homes.configured().get(vm.name)):
         others.setdefault(former, "that filesystem again, in storage.filesystems and")
     for mount, setting in others.items():
         if Path(mount, vm.name, f"{vm.name}.xml").exists():
@@ -127,8 +130,11 @@ def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
             raise Refused(f"{vm.name} is in {mount}, not in {cluster.folder_of(vm)}", hint=hint)
 
 
-def _refuse_two_homes(cluster: ClusterSpec, vm: Vm) -> None:
-    """Only its resource tells which folder of a half-moved VM is current."""
+def _refuse_two_folders(cluster: ClusterSpec, vm: Vm) -> None:
+    """Raise Refused if an interrupted move has left ``vm`` in two folders.
+
+    Only its Pacemaker resource shows which is current. If that names the VM's folder, it passes.
+    """
     home = cluster.folder_of(vm)
     record = folders.begun(home) if Path(home, folders.RECORD).exists() else None
     if not record or not Path(record.spare(home), f"{vm.name}.xml").exists():
@@ -149,10 +155,11 @@ def apply(
     *,
     live: bool,
 ) -> Plan:
-    """Do what ``plan`` says; return what was done, which is less where another run was faster.
+    """Write the files of ``vm`` as ``plan`` lists them; return the changes that were made.
 
-    Raises StalePlan unless ``expect`` is the plan's digest, KvmhaError when the filesystem is not
-    mounted here, TimedOut when another run makes ``vm`` for more than some seconds.
+    These may be fewer if another run was faster. Raises StalePlan unless ``expect`` is the plan's
+    digest, KvmhaError if the filesystem is not mounted here, and TimedOut if another run keeps
+    ``vm`` locked for more than a few seconds.
     """
     todo = plan(runner, minion, cluster, vm, live=live)
     todo.refuse_stale(expect)
@@ -175,7 +182,10 @@ def apply(
 def _locked(
     runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, todo: Plan
 ) -> AbstractContextManager[tasks.Task | None]:
-    """Lock ``vm``; for an unattended installation as a task, which other jobs do not wait for."""
+    """Return the lock on ``vm``, as a context manager.
+
+    An unattended installation holds it as a long-running task, which other jobs do not wait for.
+    """
     if not any(change.at.key == desired_disks.INSTALL for change in todo.changes):
         return vm_disks.alone(cluster, vm)
     node = cluster.name_of_minion(minion.name)
@@ -198,7 +208,7 @@ def _change_running(
 
 
 def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bool) -> _Planned:
-    """Return the plan, what it was made from, and what is to be done to the running domain."""
+    """Return the plan for ``vm``, the observed state behind it, and the live changes to make."""
     observed = _observe(runner, minion, cluster, vm)
     plan = domain.plan(cluster, vm, observed)
     if _is_deferred(minion, vm, observed):
@@ -213,7 +223,7 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
         plan = replace(plan, advice=(*plan.advice, *xml_check.check_usb_ids(new, old)))
         _require_startable(runner, minion, cluster, vm, new, old=old)
     for disk in desired_disks.file_disks(vm) if observed.mounted else ():
-        if disk.file not in observed.images:  # it is thin; a source is measured once it is fetched
+        if disk.file not in observed.images:  # thin-provisioned; a source is checked when fetched
             room.require([(disk_sources.path_of(cluster, vm, disk), 0)], f"a new disk of {vm.name}")
     here = (plan or live) and observed.xml is not None and _runs_here(runner, vm)
     if not here or observed.xml is None:
@@ -251,7 +261,7 @@ def _require_startable(
 
 
 def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> domain.Observed:
-    filesystem, kind = _home(cluster, vm)
+    filesystem, kind = _filesystem_and_type(cluster, vm)
     if kind != filesystem.type:
         return domain.Observed()
     folder = cluster.folder_of(vm)
@@ -270,7 +280,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
 
 @cached_query
 def _inspect(cluster: ClusterSpec, vm: Vm, disk: Disk) -> Image | None:
-    """Return the file of ``disk``, with the size that the guest sees through its overlays."""
+    """Inspect the image of ``disk``. With snapshots, the size is that of the top overlay."""
     path = disk_sources.path_of(cluster, vm, disk)
     image = images.inspect(path, format=disk.format)
     if image and catalogues.names(cluster, vm) and (top := layers.existing(path)[-1]) != path:
@@ -278,15 +288,15 @@ def _inspect(cluster: ClusterSpec, vm: Vm, disk: Disk) -> Image | None:
     return image
 
 
-def _home(cluster: ClusterSpec, vm: Vm) -> tuple[Filesystem, str]:
-    """Return the filesystem of ``vm``, and the type of what is mounted at its mount point."""
+def _filesystem_and_type(cluster: ClusterSpec, vm: Vm) -> tuple[Filesystem, str]:
+    """Return the filesystem of ``vm``, and the filesystem type found at its mount point."""
     filesystem = cluster.filesystem_of(vm)
     assert filesystem is not None  # domain.find refuses a VM without one
     return filesystem, host.type_at(filesystem.mount)
 
 
 def _runs_here(runner: Runner, vm: Vm) -> bool:
-    """Tell whether ``vm`` runs here: nothing does without libvirt, or while its daemon is off."""
+    """Return True if ``vm`` runs on this node; False also if libvirt is missing or stopped."""
     try:
         return Libvirt(runner).is_active(vm.name)
     except CommandFailed:
@@ -294,7 +304,7 @@ def _runs_here(runner: Runner, vm: Vm) -> bool:
 
 
 def _refuse_unmounted(cluster: ClusterSpec, vm: Vm) -> None:
-    for filesystem in (_home(cluster, vm)[0], *cluster.filesystems_of_disks(vm)):
+    for filesystem in (_filesystem_and_type(cluster, vm)[0], *cluster.filesystems_of_disks(vm)):
         if (kind := host.type_at(filesystem.mount)) == filesystem.type:
             continue
         actual = f"{kind} is mounted" if kind else "nothing is mounted"

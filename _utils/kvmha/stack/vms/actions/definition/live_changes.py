@@ -1,4 +1,4 @@
-"""Changing the VMs that run on this node, as far as that needs no restart."""
+"""Applies changes to the running VMs of this node, as far as they need no restart."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from kvmha.stack.vms.files import places, vm_disks
 from kvmha.stack.vms.files.tasks.lock import is_blocked
 from kvmha.stack.vms.libvirt.client import Libvirt
 
-RELEASE_SECONDS = 30  # for a guest to give up a device
+RELEASE_SECONDS = 30  # for a guest to release an unplugged device
 WRITE_SECONDS = 120  # for the highstate of another node to write a VM's XML
 
 
@@ -37,9 +37,10 @@ def running(libvirt: Libvirt, cluster: ClusterSpec) -> list[Vm]:
 def compare(
     libvirt: Libvirt, cluster: ClusterSpec, vm: Vm, *, planned: bool, xml: str = ""
 ) -> Live:
-    """Return how the running ``vm`` differs from its XML; ``planned``: as a deployment writes it.
+    """Return the differences between the running ``vm`` and its stored domain XML.
 
-    ``xml`` is libvirt's, if already read. Raises KvmhaError where its filesystem does not answer.
+    With ``planned``, compare with the XML that a deployment would write. ``xml`` is libvirt's live
+    XML, if already read. Raises KvmhaError if the VM's filesystem does not respond.
     """
     desired = _desired(cluster, vm, planned=planned)
     if desired is None:
@@ -50,7 +51,7 @@ def compare(
 
 
 def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dict[str, Live]:
-    """Do the same for each VM that runs here, with two programs in all."""
+    """Compare each running VM of this node with its domain XML, in only two calls of virsh."""
     vms = running(libvirt, cluster)
     texts = libvirt.xmls([vm.name for vm in vms])
     return {
@@ -59,23 +60,24 @@ def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dic
 
 
 def plan(libvirt: Libvirt, cluster: ClusterSpec) -> Plan:
-    """Return what the VMs that run here take at once, when their XML is as the pillar says."""
+    """Plan the live changes that bring the running VMs of this node in line with the pillar."""
     return Plan.joined(_plan(vm, todo) for vm, todo in _planned(libvirt, cluster))
 
 
 def apply(
     runner: Runner, libvirt: Libvirt, cluster: ClusterSpec, minion: str, expect: str | None
 ) -> Plan:
-    """Do what ``plan`` says. What a VM refuses waits for its next start, and is no error.
+    """Make the live changes that ``plan`` lists; return those that were made or requested.
 
-    Raises StalePlan unless ``expect`` is the plan's digest. Other errors are raised together, once
-    all other VMs are changed.
+    A change that a VM refuses waits for its next start, and is not an error. Raises StalePlan
+    unless ``expect`` is the plan's digest. Other errors are raised together, after all other VMs
+    have been changed.
     """
     compared = list(_planned(libvirt, cluster))
     Plan.joined(_plan(vm, todo) for vm, todo in compared).refuse_stale(expect)
     planned = [(vm, todo) for vm, todo in compared if todo.steps]
     with suppress(TimedOut):
-        missing = partial(_first_missing, libvirt, cluster, planned)
+        missing = partial(_first_reason_to_wait, libvirt, cluster, planned)
         eventually(missing, timeout=WRITE_SECONDS, interval=2)
     done, errors = [], []
     for vm, todo in planned:
@@ -93,27 +95,24 @@ def apply(
 def carry_out(
     libvirt: Libvirt, name: str, desired: domain_format.Element, steps: Sequence[LiveChange]
 ) -> dict[LiveChange, str]:
-    """Take ``steps`` in the running domain ``name``; return those that it refused, with the reason.
+    """Apply ``steps`` to the running domain ``name``; return the refused ones with the reason.
 
-    A device is recorded before it is plugged, so that a killed run leaves none that is not ours.
+    A device is recorded as kvmha's before it is attached, so a killed run leaves no unowned device.
     """
     if plugged := [step for step in steps if step.verb == ATTACH]:
         libvirt.change(name, "metadata", xml=record(_running(libvirt, name), desired, plugged))
-    refused = {step: reason for step in steps if (reason := _take(libvirt, name, step))}
+    refused = {step: reason for step in steps if (reason := _apply_step(libvirt, name, step))}
     done = [step for step in steps if step not in refused]
     libvirt.change(name, "metadata", xml=record(_running(libvirt, name), desired, done, refused))
     return refused
 
 
-def _take(libvirt: Libvirt, name: str, step: LiveChange) -> str:
-    """Return why ``step`` was refused; nothing if it is done.
-
-    libvirt waits only 5 s for a guest. Then it reports success for a device, and fails for a vCPU.
-    """
+def _apply_step(libvirt: Libvirt, name: str, step: LiveChange) -> str:
+    """Apply one live change; return the reason if it was refused, else an empty string."""
     try:
         libvirt.change(name, step.verb, *step.arguments, xml=step.xml)
     except CommandFailed as error:
-        if error.returncode is None:  # no answer is no refusal
+        if error.returncode is None:  # no response: not a refusal
             raise
         return "" if step.verb == SET_VCPUS and _is_released(libvirt, name, step) else error.output
     if step.verb == DETACH and not _is_released(libvirt, name, step):
@@ -136,10 +135,10 @@ def _is_released(libvirt: Libvirt, name: str, step: LiveChange) -> bool:
 
 def _planned(libvirt: Libvirt, cluster: ClusterSpec) -> Iterator[tuple[Vm, Live]]:
     vms, texts = running(libvirt, cluster), {}
-    with suppress(KvmhaError):  # one has just stopped: ask for each
+    with suppress(KvmhaError):  # a VM has just stopped: query each one separately
         texts = libvirt.xmls([vm.name for vm in vms])
     for vm in vms:
-        with suppress(KvmhaError):  # the plan of its files tells why; it holds up no other VM
+        with suppress(KvmhaError):  # the plan for its files reports the error; go on with the rest
             todo = compare(libvirt, cluster, vm, planned=True, xml=texts.get(vm.name, ""))
             if not is_blocked(cluster.folder_of(vm)):
                 yield vm, todo
@@ -151,18 +150,22 @@ def _plan(vm: Vm, todo: Live) -> Plan:
     return replace(todo.added_to(Plan(), vm.name), impact=tuple(impact))
 
 
-def _first_missing(
+def _first_reason_to_wait(
     libvirt: Libvirt, cluster: ClusterSpec, planned: Sequence[tuple[Vm, Live]]
 ) -> str:
     for vm, todo in planned:
         with suppress(KvmhaError):
-            if reason := _missing(cluster, vm, todo, compare(libvirt, cluster, vm, planned=False)):
+            if reason := _reason_to_wait(cluster, vm, todo, compare(libvirt, cluster, vm, planned=False)):
                 return reason
     return ""
 
 
-def _missing(cluster: ClusterSpec, vm: Vm, todo: Live, written: Live) -> str:
-    """Return what has to come first: after a failover, the VM has only what its XML says."""
+def _reason_to_wait(cluster: ClusterSpec, vm: Vm, todo: Live, written: Live) -> str:
+    """Return why the live changes to ``vm`` must wait, or an empty string if they need not.
+
+    The stored XML must be updated first, because after a failover the VM has only what is in there.
+    Volumes to attach must be active on this node.
+    """
     if written.changes != todo.changes:
         return f"{xml_path(cluster, vm)} is not updated yet"
     plugged = {step.change.new for step in todo.steps if step.verb == ATTACH}
@@ -174,7 +177,7 @@ def _apply(libvirt: Libvirt, cluster: ClusterSpec, vm: Vm, todo: Live, minion: s
     with vm_disks.alone(cluster, vm):
         desired = _desired(cluster, vm, planned=False)
         written = compare(libvirt, cluster, vm, planned=False)
-        if reason := _missing(cluster, vm, todo, written):
+        if reason := _reason_to_wait(cluster, vm, todo, written):
             raise KvmhaError(reason, hint=DEPLOY)
         refused = carry_out(libvirt, vm.name, desired, written.steps)
     if not refused:

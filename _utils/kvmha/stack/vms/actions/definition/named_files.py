@@ -18,9 +18,10 @@ from kvmha.stack.vms.domain.needs import needs
 
 
 def require(spec: ClusterSpec, vm: Vm, node: str, new: Element, old: Element) -> None:
-    """Raise Refused if only ``new`` needs a file that is missing, and that no deployment creates.
+    """Raise Refused if the XML ``new`` adds a file that is missing and that no deployment creates.
 
-    If ``vm`` avoids this ``node``, only files on shared filesystems count.
+    Files that ``old`` names too are not checked. If ``vm`` avoids this ``node``, only files on
+    shared filesystems count.
     """
     missing = {it for it in _required(new) - _required(old) if not it.exists()}
     if not missing:
@@ -44,7 +45,10 @@ def _required(root: Element) -> set[Path]:
 
 
 def _created(spec: ClusterSpec, placed: Vm) -> Iterator[str]:
-    """Yield what a deployment creates. A VM may share the disk of one that comes after it."""
+    """Yield the paths that a deployment creates for all VMs and pools.
+
+    All VMs count, because a VM may share the disk of one that is created after it.
+    """
     for vm in filter(spec.filesystem_of, (placed, *spec.vms)):
         yield from (path_of(spec, vm, disk) for disk in vm.disks)
         if seed_texts(vm):
@@ -54,7 +58,7 @@ def _created(spec: ClusterSpec, placed: Vm) -> Iterator[str]:
 
 
 def _filled_later(spec: ClusterSpec) -> Iterator[str]:
-    """Yield the directories in which a login, an activation or a mount may yet bring files."""
+    """Yield the directories where files may still appear, by a login, LV activation or mount."""
     yield "/dev"
     mounts = [it.mount for it in spec.storage.filesystems]
     mounts += [it.target for it in spec.libvirt.pools if it.type != "dir"]

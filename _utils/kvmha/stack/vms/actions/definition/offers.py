@@ -1,6 +1,6 @@
-"""Each host's virtual hardware, recorded on the shared filesystems for the creation of VMs.
+"""Records the virtual hardware that each host supports (its "offer"), for creating VMs.
 
-A record stays while its host is down.
+The records are on the shared filesystems, so they stay available while a host is down.
 """
 
 from __future__ import annotations
@@ -25,13 +25,14 @@ from kvmha.stack.vms.domain.migration_blockers import shared_tpm, version_in
 from kvmha.stack.vms.libvirt import selinux
 from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
-_TIMEOUT = 120.0  # seconds; libvirt starts QEMU to answer the first time
+_TIMEOUT = 120.0  # seconds; libvirt starts QEMU to probe it at the first query
 
 
 def ask(runner: Runner, spec: ClusterSpec) -> Offer:
-    """Return this host's virtual hardware; raise KvmhaError if libvirt does not answer.
+    """Query libvirt for the virtual hardware that this host supports.
 
     A hypervisor that the host lacks is left out, and so are SELinux labels that VMs do not get.
+    Raises KvmhaError if libvirt does not respond.
     """
     virsh = partial(Libvirt(runner, SYSTEM).run, timeout=_TIMEOUT)
     capabilities, by_hypervisor = virsh("capabilities"), {}
@@ -44,7 +45,10 @@ def ask(runner: Runner, spec: ClusterSpec) -> Offer:
 
 
 def _swtpm(runner: Runner) -> Swtpm | None:
-    """Return None if swtpm is missing or broken, which must not hold up VMs without a TPM."""
+    """Return swtpm's user id here, and whether TPM state on shared storage is supported.
+
+    Returns None if swtpm is missing or broken, which must not hold up VMs without a TPM.
+    """
     try:
         swtpm = version_in(runner.run(["swtpm", "--version"]).stdout)
         libvirt = version_in(Libvirt(runner).version())
@@ -54,7 +58,7 @@ def _swtpm(runner: Runner) -> Swtpm | None:
 
 
 def record(runner: Runner, spec: ClusterSpec, node: str) -> None:
-    """Write the offer of ``node``, this host, to each cluster filesystem that is mounted here."""
+    """Write the supported hardware of this host, ``node``, to each mounted cluster filesystem."""
     if not (homes := _mounted(spec)):
         return
     text = records.text_of(ask(runner, spec), sort_keys=True)
@@ -65,7 +69,7 @@ def record(runner: Runner, spec: ClusterSpec, node: str) -> None:
 
 
 def is_recorded(runner: Runner, spec: ClusterSpec, node: str) -> bool:
-    """Return True if this host has records, and ``record`` would change none of them."""
+    """Return True if this host's hardware records exist and are up to date."""
     try:
         texts = {files.read(_path(filesystem, node)) for filesystem in _mounted(spec)}
         return any(texts) and texts == {records.text_of(ask(runner, spec), sort_keys=True)}
@@ -78,7 +82,10 @@ def _mounted(spec: ClusterSpec) -> list[Filesystem]:
 
 
 def gather(runner: Runner, spec: ClusterSpec, vm: Vm, minion: str) -> Offers:
-    """Return the offers of the hosts that may run ``vm``. This host is asked, if it answers."""
+    """Return the supported hardware of each host that may run ``vm``, from their records.
+
+    This host's libvirt is queried directly, if it responds.
+    """
     filesystem = spec.filesystem_of(vm)
     assert filesystem is not None  # its files are being written
     offers = {}

@@ -1,4 +1,4 @@
-"""Whether this host can put the network cards of VMs into their VLANs.
+"""Checks that this host can put the network interfaces of VMs into their VLANs.
 
 Source: "Setting VLAN tag" in https://libvirt.org/formatdomain.html.
 """
@@ -23,11 +23,14 @@ from kvmha.stack.vms.libvirt.client import Libvirt
 NET = Path("/sys/class/net")
 _TAGS_SINCE = 11  # the first libvirt that tags on a Linux bridge
 _TAGGED = "devices/interface[vlan/tag/@id][not(virtualport/@type='openvswitch')]"
-_MAY_TAG = (BRIDGE, "hostdev", "network")  # the last is one that the pillar does not describe
+_MAY_TAG = (BRIDGE, "hostdev", "network")  # "network": one that the pillar does not describe
 
 
 def problems(runner: Runner, spec: ClusterSpec, vms: Iterable[Vm], minion: str) -> Iterator[str]:
-    """Yield why a card of ``vms`` would not be in its VLAN here; unknown without libvirt."""
+    """Yield a message for each interface of ``vms`` whose VLAN tag would not work on this host.
+
+    libvirt's version is checked only if libvirt is installed.
+    """
     roots = ((vm, build(spec, vm)) for vm in vms if _may_have_tags(vm))
     return _problems(runner, spec, roots, minion)
 
@@ -35,14 +38,17 @@ def problems(runner: Runner, spec: ClusterSpec, vms: Iterable[Vm], minion: str) 
 def require(
     runner: Runner, spec: ClusterSpec, vm: Vm, minion: str, root: Element | None = None
 ) -> None:
-    """Raise Refused if ``vm`` has one of these ``problems``, by the pillar or its XML ``root``."""
+    """Raise Refused if a VLAN tag of ``vm`` would not work on this host.
+
+    Checks the domain XML ``root``, by default the one built from the pillar.
+    """
     root = build(spec, vm) if root is None else root
     if found := list(_problems(runner, spec, [(vm, root)], minion)):
         raise Refused("\n".join(found))
 
 
 def _may_have_tags(vm: Vm) -> bool:
-    """Tell whether it is worth building the XML of ``vm``."""
+    """Return True if the pillar may give ``vm`` a VLAN tag. Cheaper than building its XML."""
     devices = vm.domain.devices if vm.domain else None
     cards = devices.interfaces if devices else ()
     raw = (text for part in (vm.domain, devices, *cards) if part for text in part.raw)
@@ -80,7 +86,7 @@ def _problems(
 
 
 def _connection(spec: ClusterSpec, card: Element) -> tuple[str, str, str]:
-    """Return type, bridge and mode of ``card``, or of its network if the pillar has that."""
+    """Return type, bridge and mode of an interface, or of its network if that is in the pillar."""
     for network in spec.libvirt.networks:
         if network.name == card.xpath("string(source/@network)"):
             return network.type, network.bridge if network.type == BRIDGE else "", network.mode

@@ -1,4 +1,4 @@
-"""The check of a VM's new domain XML, before it replaces the one from which the VM starts."""
+"""Checks a VM's new domain XML before it replaces the stored one."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ _OF_FEATURE = {"uefi": "os/firmware | os/loader | os/nvram", "tpm": f"{EMULATED}
 def require_accepted(
     libvirt: Libvirt, new: Element, old: Element | None, hint: str = _IN_PILLAR
 ) -> None:
-    """Raise Refused if libvirt refuses ``new``, unless it refuses ``old`` for the same reason.
+    """Raise Refused if libvirt rejects the XML ``new``, unless it rejects ``old`` the same way.
 
-    Without ``old`` the error is a KvmhaError: a new VM holds up no other.
+    For a new VM (no ``old``) the error is a plain KvmhaError, so that it holds up no other VM.
     """
     reason = refusal(libvirt, new)
     if reason and old is not None and refusal(libvirt, old) == reason:
@@ -35,7 +35,10 @@ def require_accepted(
 
 
 def before_packages(new: Element, old: Element | None) -> Element:
-    """Return ``new`` without the UEFI or TPM that it gains: a deployment first installs those."""
+    """Return a copy of the XML ``new`` without any UEFI or TPM that ``old`` lacks.
+
+    libvirt cannot check those until the deployment has installed their packages.
+    """
     root = copy.deepcopy(new)
     for feature in {*features(new)} - {*(() if old is None else features(old))}:
         for element in root.xpath(_OF_FEATURE[feature]):
@@ -46,7 +49,10 @@ def before_packages(new: Element, old: Element | None) -> Element:
 
 
 def for_any_qemu(root: Element) -> Element:
-    """Return ``root`` for the check on a host that the VM avoids, whose QEMU may be older."""
+    """Return a copy of the XML without emulator path, machine version and specific NIC models.
+
+    It is for the check on a host that the VM avoids, whose QEMU may be older.
+    """
     root = copy.deepcopy(root)
     for emulator in root.findall("devices/emulator"):
         emulator.getparent().remove(emulator)
@@ -58,7 +64,7 @@ def for_any_qemu(root: Element) -> Element:
 
 
 def check_usb_ids(new: Element, old: Element | None) -> list[str]:
-    """Raise Refused for a new USB ID that lacks its ``0x``; return notes on those that may.
+    """Raise Refused for a new hex USB ID without ``0x``; return notes on new decimal IDs.
 
     A decimal number can be right, because YAML makes one of an unquoted ``0x0781``.
     """
@@ -73,7 +79,10 @@ def check_usb_ids(new: Element, old: Element | None) -> list[str]:
 
 
 def _unknown_cpu(libvirt: Libvirt, new: Element, old: Element | None) -> str:
-    """libvirt looks up the model only after the point at which a dry run ends."""
+    """Return an error text if ``new`` changes to a CPU model that libvirt does not know.
+
+    A dry run misses this, because it ends before libvirt looks up the model.
+    """
     model, before = new.xpath(_MODEL), "" if old is None else old.xpath(_MODEL)
     if model and model != before:
         with suppress(CommandFailed):

@@ -1,4 +1,4 @@
-"""What one host has to do so that a VM's UEFI variables and TPM state follow the VM."""
+"""Plans how a host moves a VM's UEFI variables and TPM state into the VM's shared folder."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ HOW_TO = "docs/how-to/uefi-and-tpm.md"
 
 @immutable
 class Wanted:
-    """The state of a VM that lies in its folder.
+    """The UEFI and TPM state that belongs in a VM's folder.
 
-    ``store`` is the name of its variable store, ``tpm`` the uuid by which libvirt finds its TPM;
-    each is empty without one. ``elsewhere`` are places of its state that no other host reaches.
+    ``store`` is the file name of its NVRAM, and ``tpm`` the UUID by which libvirt finds its TPM;
+    each is empty if there is none. ``elsewhere`` lists state paths that other hosts cannot reach.
     """
 
     store: str = ""
@@ -33,10 +33,11 @@ class Wanted:
 
 @immutable
 class Observed:
-    """What one host has of that state.
+    """The UEFI and TPM state of a VM that was found on one host.
 
-    ``store`` and ``tpm`` are True while it has some that the folder lacks, ``runs`` if the VM uses
-    that now. ``swtpm_ids`` are the user that owns the TPM in the folder, and swtpm's user here.
+    ``store`` (NVRAM) and ``tpm`` are True if the host has local state that the VM's folder lacks.
+    ``store_runs`` and ``tpm_runs`` are True if the running VM uses it. ``swtpm_ids`` are the user
+    ids of the owner of the TPM state in the folder, and of swtpm on this host.
     """
 
     store: bool = False
@@ -55,13 +56,13 @@ def may_have(spec: ClusterSpec, vm: Vm, stored: str = "") -> bool:
 
 
 def features(spec: ClusterSpec) -> list[str]:
-    """Return the choices of ``Platform.optional`` that the firmware of the VMs needs."""
+    """Return the optional package groups (``uefi``, ``tpm``) that the VMs need."""
     roots = (domain.complete(spec, vm, None, None) for vm in spec.vms if may_have(spec, vm))
     return [name for root in roots for name in desired_firmware.features(root)]
 
 
 def wanted(spec: ClusterSpec, vm: Vm, root: Element) -> Wanted:
-    """Return what the final domain XML ``root`` keeps where."""
+    """Return where the final domain XML ``root`` keeps its UEFI variables and TPM state."""
     store = desired_firmware.store_name(root, spec.folder_of(vm))
     chosen = [] if store else [desired_firmware.store_path(root)]
     chosen += root.xpath(f"{desired_firmware.EMULATED}/source/@path")
@@ -74,7 +75,10 @@ def wanted(spec: ClusterSpec, vm: Vm, root: Element) -> Wanted:
 
 
 def plan(spec: ClusterSpec, vm: Vm, state: Wanted, here: Observed) -> Plan:
-    """Return what moves from this host to the folder of ``vm``, and what is safe from when."""
+    """Plan to move this host's UEFI and TPM state into the folder of ``vm``.
+
+    The impact lines name the limits that apply until the VM's next start.
+    """
     folder, address = spec.folder_of(vm), f"domain:{vm.name}"
     changes, impact = [], []
     notes = [

@@ -1,4 +1,4 @@
-"""The UEFI variables and TPM state that this host has; the resource agent's code moves them."""
+"""Finds the UEFI variables and TPM state on this host, and runs the resource agent to move them."""
 
 from __future__ import annotations
 
@@ -29,22 +29,28 @@ from kvmha.stack.vms.libvirt import format_conf
 from kvmha.stack.vms.libvirt.desired import QEMU_CONF
 
 _FIRMWARE = Path("/usr/share/qemu/firmware")
-_SWTPM_HOME = Path("/var/lib/swtpm-localca")  # its packages give this to the user that runs it
+_SWTPM_HOME = Path("/var/lib/swtpm-localca")  # owned by the user that swtpm runs as
 
 
 def plan(spec: ClusterSpec) -> Plan:
-    """Return what this host has to do, once the domain XMLs are as the pillar says."""
+    """Plan to move this host's UEFI and TPM state into the VMs' folders.
+
+    Assumes that the domain XMLs have been updated from the pillar by then.
+    """
     return Plan.joined(todo for _, _, todo in _plans(spec))
 
 
 def apply(runner: Runner, spec: ClusterSpec) -> None:
-    """Do what ``plan`` says. Raises KvmhaError for a VM that would still start with local state."""
+    """Move this host's UEFI and TPM state into the VMs' folders.
+
+    Raises KvmhaError for a VM whose stored XML would still start it with local state.
+    """
     for vm, state, todo in _plans(spec):
         if not todo:
             continue
         root = _written(spec, vm)
         if root is None:
-            _agent(runner, cluster.xml_path(spec, vm), "link-tpm", state.tpm)
+            _run_agent(runner, cluster.xml_path(spec, vm), "link-tpm", state.tpm)
         elif domain_format.render(root) == domain_format.render(in_folder(root, spec, vm)):
             keep(runner, cluster.xml_path(spec, vm))
         else:
@@ -53,21 +59,24 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def keep(runner: Runner, xml_path: str) -> None:
-    """Bring the state that this host has of the VM with this domain XML to the VM's folder."""
-    _agent(runner, xml_path, "keep-state")
+    """Move this host's UEFI and TPM state of a VM into its folder. ``xml_path`` is its XML."""
+    _run_agent(runner, xml_path, "keep-state")
 
 
 def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, root: domain_format.Element) -> None:
-    """Do what the agent does before a start, for a domain ``root`` that starts without it."""
+    """Set up the UEFI and TPM state for a domain that is started without the resource agent."""
     if desired.wanted(spec, vm, root) != desired.Wanted():
         with tempfile.TemporaryDirectory() as folder:
             files.write(f"{folder}/domain.xml", domain_format.render(root), mode=0o600)
-            _agent(runner, cluster.xml_path(spec, vm), "prepare-state", f"{folder}/domain.xml")
+            _run_agent(runner, cluster.xml_path(spec, vm), "prepare-state", f"{folder}/domain.xml")
 
 
 def has_local_tpm(root: domain_format.Element) -> bool:
-    """Return True if this host has TPM state of the domain ``root``, as libvirt prints it."""
-    return any(map(_is_local, _places(root.findtext("uuid"))))
+    """Return True if this host stores TPM state locally for the domain with the XML ``root``.
+
+    ``root`` must be as libvirt prints it, so that it has the UUID.
+    """
+    return any(map(_is_local, _tpm_paths(root.findtext("uuid"))))
 
 
 def swtpm_id() -> int | None:
@@ -81,7 +90,7 @@ def swtpm_id() -> int | None:
 
 
 def missing_features() -> list[str]:
-    """Return the choices of ``Platform.optional`` for firmware that are not installed here."""
+    """Return the optional package groups (``uefi``, ``tpm``) that this host lacks."""
     installed = {
         "uefi": any('"uefi"' in (files.read(path) or "") for path in _FIRMWARE.glob("*.json")),
         "tpm": shutil.which("swtpm") and shutil.which("swtpm_setup"),
@@ -103,7 +112,10 @@ def _plans(spec: ClusterSpec) -> Iterator[tuple[Vm, desired.Wanted, Plan]]:
 
 
 def _is_refused(spec: ClusterSpec, vm: Vm) -> bool:
-    """The link for a new VM with the UUID of another would take the TPM from that one."""
+    """Return True if the new ``vm`` will be refused, because it conflicts with an existing VM.
+
+    It must get no TPM link: with the UUID of another VM, the link would take over that VM's TPM.
+    """
     try:
         names.require_renamed(spec, vm)
         claims.require_own(spec, vm)
@@ -125,13 +137,16 @@ def _text(spec: ClusterSpec, vm: Vm) -> str | None:
 
 
 def _observe(folder: str, name: str, state: desired.Wanted, *, has_xml: bool) -> desired.Observed:
-    """Without the VM's XML nothing can move from here; its start moves what is left."""
+    """Return the UEFI and TPM state that this host has for the VM ``name``.
+
+    Without the VM's XML nothing can be moved from here; the VM's start moves what is left.
+    """
     running = files.read(f"/run/libvirt/qemu/{name}.xml") or ""
     store = Path(STORES, state.store)
     store_runs = bool(state.store) and str(store) in running
-    # A domain that libvirt defines keeps its store; the agent follows one that it has copied once.
+    # A persistent libvirt domain keeps its NVRAM. The agent keeps syncing one that it has copied.
     stays = f"/run/kvmha/vms/{name}.nvram" if store_runs else f"/etc/libvirt/qemu/{name}.xml"
-    places = _places(state.tpm) if state.tpm else []
+    places = _tpm_paths(state.tpm) if state.tpm else []
     local = [path for path in places if _is_local(path)]
     return desired.Observed(
         store=has_xml and store.is_file() and not Path(stays).exists(),
@@ -146,7 +161,7 @@ def _observe(folder: str, name: str, state: desired.Wanted, *, has_xml: bool) ->
     )
 
 
-def _places(uuid: str) -> list[Path]:
+def _tpm_paths(uuid: str) -> list[Path]:
     return [Path(TPMS, uuid, kind) for kind in ("tpm2", "tpm1.2")]
 
 
@@ -167,8 +182,8 @@ def _swtpm_ids(folder: str) -> tuple[int, ...]:
     return ()
 
 
-def _agent(runner: Runner, xml_path: str, *arguments: str) -> None:
-    """Run an action of the agent in this version, which need not be installed yet."""
+def _run_agent(runner: Runner, xml_path: str, *arguments: str) -> None:
+    """Run an action of this version's resource agent, which need not be installed yet."""
     runner.run(
         ["bash", "-s", *arguments],
         stdin=SCRIPT,

@@ -1,4 +1,4 @@
-"""Preparing a new VM for an installation by hand, which runs under the cluster."""
+"""Prepares a new VM for a manual installation, during which Pacemaker already runs the VM."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from kvmha.stack.vms.files import images
 
 
 def copy_path(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the VM's own copy of an ``install.iso`` that other hosts could not read."""
+    """Return the path to which ``install.iso`` is copied if other hosts could not read it."""
     return f"{spec.folder_of(vm)}/install.iso"
 
 
 def is_due(vm: Vm, observed: Observed) -> bool:
-    """Return True if ``install.iso`` has yet to be inserted."""
+    """Return True if ``vm`` is installed by hand, and ``install.iso`` has yet to be inserted."""
     return vm.install.is_by_hand and installs(vm, observed.disks, files=bool(observed.images))
 
 
@@ -46,13 +46,12 @@ def with_installer(spec: ClusterSpec, vm: Vm, xml: str, fetch: Callable[[str], s
 
 
 def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, observed: Observed, xml: str) -> list[str]:
-    """Let a VM with a CD and no system reach its installer; return advice for it."""
+    """Make a VM with a CD and no operating system boot its installer; return advice lines."""
     has_system = vm.install.is_unattended or any(it.source or it.existing for it in vm.disks[:1])
     if not is_due(vm, observed) and (has_system or not vm.cdrom or observed.xml is not None):
         return []
-    is_blank = is_due(vm, observed) or _has_only_new_disks(
-        vm, observed
-    )  # else its boot order decides
+    # Unless the VM is blank, its boot order decides.
+    is_blank = is_due(vm, observed) or _has_only_new_disks(vm, observed)
     if is_blank and cdrom_boot.is_possible(root := domain.parse(xml)):
         cdrom_boot.request(spec, vm, root, LONGEST_SECONDS)
     cdrom_boot.suspend_checks(runner, vm)
@@ -60,6 +59,9 @@ def prepare(runner: Runner, spec: ClusterSpec, vm: Vm, observed: Observed, xml: 
 
 
 def _has_only_new_disks(vm: Vm, observed: Observed) -> bool:
-    """A CD may install by itself, and so overwrite any disk that has data."""
+    """Return True if all disks of ``vm`` are new, so that booting a CD cannot destroy data.
+
+    A CD may install without asking, and overwrite any disk.
+    """
     are_blocks_new = unwritten(vm, observed.disks) == block_disks(vm)
     return bool(vm.disks) and not observed.images and are_blocks_new

@@ -1,4 +1,4 @@
-"""Running the unattended installer of a VM on this node, and judging how it ended."""
+"""Runs the unattended installer of a VM on this node, and checks whether it succeeded."""
 
 from __future__ import annotations
 
@@ -49,10 +49,11 @@ def install(
     read_text: Callable[[str], str],
     task: Task,
 ) -> None:
-    """Run the installer in the domain ``root`` until it ends by itself, and record that.
+    """Run the installer in the domain ``root`` until it shuts down, and record its success.
 
-    One that a killed run has left is waited for. It is powered off after ``install.timeout``, or
-    when ``task`` is cancelled. Raises KvmhaError also if it was destroyed, or wrote nothing.
+    If a killed run has left the installer running, wait for that one. It is powered off after
+    ``install.timeout``, or when ``task`` is cancelled. Raises KvmhaError then, and also if the
+    domain was destroyed or the installer wrote nothing.
     """
     libvirt, log = Libvirt(runner), Path(QEMU_LOGS, f"{vm.name}-install.log")
     with _media(runner, spec, vm, fetch, read_text) as (booted, paths):
@@ -75,7 +76,7 @@ def install(
 
 
 def refuse_second(runner: Runner, folder: str, node: str) -> None:
-    """Raise Refused if a killed run may have left an installer on another host than ``node``."""
+    """Raise Refused if a killed run may have left the installer running on another host."""
     last = tasks.latest(folder, INSTALLATION)
     if not last or last.state != RUNNING or last.node == node:
         return
@@ -88,7 +89,7 @@ def abandon(libvirt: Libvirt, folder: Path, node: str) -> None:
     """Power off the installer that a killed run has left here, and remove its media."""
     vm = folder.name
     with suppress(Cancelled), tasks.running(str(folder), INSTALLATION, node, lambda _: None):
-        if (folder / f"{vm}.xml").exists():  # it has succeeded: a domain would be the VM itself
+        if (folder / f"{vm}.xml").exists():  # installed: a running domain is the VM itself
             return
         if libvirt.is_active(vm):
             libvirt.destroy(vm)
@@ -119,8 +120,8 @@ def _wait(libvirt: Libvirt, vm: Vm, log: Path, task: Task) -> float:
 
 
 def _failure(runner: Runner, spec: ClusterSpec, vm: Vm) -> str:
-    """Return what speaks against an installer that has ended, or nothing."""
-    reasons = re.findall(r": shutting down, reason=(\w+)", _end(Path(QEMU_LOGS, f"{vm.name}.log")))
+    """Return why the finished installer counts as failed, or an empty string if it succeeded."""
+    reasons = re.findall(r": shutting down, reason=(\w+)", _tail(Path(QEMU_LOGS, f"{vm.name}.log")))
     if reasons and reasons[-1] != "shutdown":
         return f"did not finish (libvirt reports: {reasons[-1]})"
     first = vm.disks[0]
@@ -143,15 +144,18 @@ def _first_mib(runner: Runner, path: str, format: str) -> bytes:
 
 
 def _last_lines(vm: Vm, log: Path) -> str:
-    """Return the end of the console. The kernel prints its arguments, which may be secret."""
-    text = _TERMINAL_CONTROL.sub(" ", _end(log))
+    """Return the last lines of the installer's console, for an error message.
+
+    The kernel prints its arguments, which may be secret, so they are masked.
+    """
+    text = _TERMINAL_CONTROL.sub(" ", _tail(log))
     arguments = frozenset(word for word in vm.install.cmdline.split() if len(word) > 3)
     lines = filter(None, map(str.strip, without_values(text, arguments).splitlines()))
     shown = [printable.line(printable.short(line, 160)) for line in lines][-_LINES:]
     return "\n  ".join(["; its console ends with:", *shown]) if shown else "; its console is empty"
 
 
-def _end(path: Path) -> str:
+def _tail(path: Path) -> str:
     try:
         with files.reading(path) as stream:
             stream.seek(max(stream.seek(0, os.SEEK_END) - 16384, 0))
@@ -168,9 +172,9 @@ def _media(
     fetch: Callable[[str], str],
     read_text: Callable[[str], str],
 ) -> Iterator[tuple[Vm, dict[str, str]]]:
-    """Yield ``vm`` with the kernel's whole command line, and the paths of what it boots from.
+    """Provide the installer's boot files; yield ``vm`` with its full kernel cmdline, and the paths.
 
-    They are in the VM's folder, where QEMU may read them, and are gone afterwards.
+    The files are in the VM's folder, where QEMU may read them, and are deleted afterwards.
     """
     folder, installer = Path(spec.folder_of(vm)), vm.install
     paths: dict[str, str] = {}
@@ -180,13 +184,13 @@ def _media(
                 paths[key] = str(folder / f"install.{key}")
                 copy_medium(fetch(source), paths[key])
         if installer.checksum:
-            images.verify(paths["iso"], installer.checksum)  # the source may be another's file
+            images.verify(paths["iso"], installer.checksum)  # the copy: others may write the source
         if installer.iso and (installer.cmdline or installer.answers):
             entry = desired_installer.chosen_entry(vm, _first_entry(runner, paths["iso"]))
             if entry:
                 for key, inside in (("kernel", entry.kernel), ("initrd", entry.initrd)):
                     paths[key] = str(folder / f"install.{key}")
-                    runner.run(_reading(paths["iso"], inside, paths[key]), timeout=600)
+                    runner.run(_extract_command(paths["iso"], inside, paths[key]), timeout=600)
                 vm = replace(
                     vm,
                     install=replace(installer, cmdline=desired_installer.command_line(vm, entry)),
@@ -203,14 +207,17 @@ def _media(
 
 def _first_entry(runner: Runner, iso: str) -> format_grub.Entry | None:
     for place in format_grub.PLACES:
-        menu = runner.run(_reading(iso, place, "-"), ok=None, hint="install xorriso").stdout
+        menu = runner.run(_extract_command(iso, place, "-"), ok=None, hint="install xorriso").stdout
         if entry := format_grub.first_linux(menu):
             return entry
     return None
 
 
-def _reading(iso: str, inside: str, target: str) -> list[str]:
-    """Return the command that copies a file's content: a link never leads out of the image."""
+def _extract_command(iso: str, inside: str, target: str) -> list[str]:
+    """Return the xorriso command that extracts the file ``inside`` from ``iso`` to ``target``.
+
+    It copies only the content, so a symlink cannot lead out of the image.
+    """
     options = ["-no_rc", "-osirrox", "on", "-iso_rr_pattern", "off", "-follow", "concat"]
     copy = ["-concat", "overwrite", target, f"/{inside.lstrip('/')}"]
     return ["xorriso", *options, "-indev", f"stdio:{iso}", *copy]
@@ -224,7 +231,7 @@ def copy_medium(source: str, path: str) -> None:
 
 
 def require_medium(path: str) -> None:
-    """Raise KvmhaError unless this file of the installer exists."""
+    """Raise KvmhaError unless the installer's file ``path`` exists."""
     if not Path(path).exists():
         hint = "check the paths in vms[].install"
         raise KvmhaError(f"{path} does not exist on this node", hint=hint)

@@ -1,7 +1,7 @@
-"""Gives running guests their leases back after virtlockd has restarted.
+"""Restores the disk leases of running guests after virtlockd has restarted.
 
-virtlockd frees a lease when QEMU's connection closes. A new virtlockd has no such connection, so
-the leases of a guest that has ended are released here.
+virtlockd frees a lease when QEMU's connection closes. A restarted virtlockd has no such connection,
+so this module also releases the leases of a guest that has stopped.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _LOCKSPACES = ("file_lockspace_dir", "lvm_lockspace_dir", "scsi_lockspace_dir")
 
 
 def restore(lockd_conf: str, guests: list[Guest]) -> list[str]:
-    """Register the lockspaces, and acquire missing leases; return the guests that got none."""
+    """Register the lockspaces and acquire missing leases; return the guests that still lack one."""
     settings = format_conf.parse(lockd_conf)
     folder, *by_id = (str(settings.get(key, "")) for key in _LOCKSPACES)
     for lockspace in filter(None, (folder, *by_id)):
@@ -38,7 +38,7 @@ def restore(lockd_conf: str, guests: list[Guest]) -> list[str]:
     current = list(virtlockd.guests())
     running = {guest.owner for guest in current if guest.state == "running"}
     for owner, lease in taken:
-        if owner not in running:  # it could not resume, here or at the target of its migration
+        if owner not in running:  # else it could not resume, here or after its migration
             virtlockd.request(owner, RELEASE, lease, 0, _SECONDS)
     return sorted({guest.name for guest, _, _ in _missing(current, folder)})
 
@@ -57,7 +57,11 @@ def release_all(owner: bytes, sources: list[str]) -> None:
 
 
 def _missing(guests: list[Guest], folder: str) -> list[tuple[Guest, Path, int]]:
-    """A paused guest has no leases. With CREATE, a release deletes the file: never for a disk."""
+    """Return guest, lease path and virtlockd flags for each lease that a running guest lacks.
+
+    A paused guest has no leases. With the flag CREATE, a release deletes the file, so it is never
+    set where the lease is the disk itself.
+    """
     open_files = virtlockd.open_files()
     keys, missing = {path.name for path in open_files}, []
     for guest in (guest for guest in guests if guest.state == "running"):
@@ -70,5 +74,8 @@ def _missing(guests: list[Guest], folder: str) -> list[tuple[Guest, Path, int]]:
 
 
 def _is_open(path: str, open_files: list[Path]) -> bool:
-    """Only devices are resolved, because a shared filesystem may hang."""
+    """Return True if ``path`` is one of ``open_files``.
+
+    Symlinks are resolved only for devices, because a shared filesystem may hang.
+    """
     return (Path(path).resolve() if path.startswith("/dev/") else Path(path)) in open_files

@@ -1,6 +1,7 @@
-"""The two steps of a move of the leases: one node moves the lockspace, then each host follows.
+"""Moves virtlockd's disk leases to another filesystem.
 
-In between, the folder ``moving`` in the new lockspace has a file for each host that has yet to.
+First one node moves the lockspace, then each host switches to it. In between, the folder ``moving``
+in the new lockspace has a file for each host that has not switched yet.
 """
 
 from __future__ import annotations
@@ -28,10 +29,10 @@ from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
 
 def plan_lockspace(spec: ClusterSpec) -> Plan:
-    """Return the creation or the move of the lockspace; Refused while another move is under way."""
+    """Plan to create or move the lockspace; raise Refused while another move is under way."""
     if (new := spec.lockspace) is None:
         return Plan()
-    old = _to_forward(spec)
+    old = _former_filesystems(spec)
     for filesystem in old:
         if _moving(filesystem).exists():
             hint = f"finish that first: set libvirt.lockspace: {filesystem.name}, and run {DEPLOY}"
@@ -48,7 +49,7 @@ def plan_lockspace(spec: ClusterSpec) -> Plan:
 
 
 def apply_lockspace(runner: Runner, spec: ClusterSpec) -> None:
-    """Create the lockspace, and let a former one lead to it."""
+    """Create the lockspace directory, and replace any former one with a symlink to it."""
     if (new := spec.lockspace) is None:
         return
     if not _is_mounted(new):
@@ -58,26 +59,26 @@ def apply_lockspace(runner: Runner, spec: ClusterSpec) -> None:
         )
     lockspace.make(_folder(new))
     selinux.apply_labels(runner, spec)
-    for old in _to_forward(spec):
+    for old in _former_filesystems(spec):
         for node in spec.nodes:
             files.write(_moving(new) / node.name, "")
-        _tie(runner, spec, old, new)
+        _add_constraints(runner, spec, old, new)
         lockspace.forward(_folder(old), _folder(new))
     if not _moving(new).exists():
         files.set_append_only(_folder(new), True)
 
 
 def plan_host(spec: ClusterSpec, node: str) -> Plan:
-    """Return the remaining steps of a move on this host, which is ``node``."""
+    """Plan the switch of this host, ``node``, to the new lockspace, if that is still due."""
     if (new := spec.lockspace) is None or "libvirt" in spec.as_found:
         return Plan()
     if old := _configured(spec):
         is_due = _is_mounted(old)
     elif _is_mounted(new) and _moving(new).exists():
         is_behind = any(path.parent != _folder(new) for path in virtlockd.held())
-        is_due = is_behind or node in _awaited(spec, new) or _is_complete(spec, new)
+        is_due = is_behind or node in _pending_hosts(spec, new) or _is_complete(spec, new)
     else:
-        is_due = bool(_to_forward(spec)) and bool(files.read(desired.LOCKD_CONF))
+        is_due = bool(_former_filesystems(spec)) and bool(files.read(desired.LOCKD_CONF))
     if not is_due:
         return Plan()
     text = f"move the disk leases to {new.mount}; libvirt restarts, and VMs keep running"
@@ -87,11 +88,11 @@ def plan_host(spec: ClusterSpec, node: str) -> Plan:
 
 
 def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> None:
-    """Have libvirt's daemon ``service`` and the running guests use the new lockspace."""
+    """Switch libvirt's daemon ``service`` and the running guests to the new lockspace."""
     if (new := spec.lockspace) is None:
         return
     folder = _folder(new)
-    if _to_forward(spec) or not (_is_mounted(new) and lockspace.is_in_use(folder)):
+    if _former_filesystems(spec) or not (_is_mounted(new) and lockspace.is_in_use(folder)):
         hint = f"{DEPLOY}, or repeat the highstate on all nodes"
         raise KvmhaError(f"the lockspace has not moved to {new.mount} yet", hint=hint)
     files.write(_moving(new) / node, "")
@@ -103,14 +104,14 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
         text = files.read(desired.LOCKD_CONF) or ""
         files.write(desired.LOCKD_CONF, format_conf.edit(text, desired.lockd_settings(spec)))
         configuration.restart(runner, service)
-        Libvirt(runner, SYSTEM).run("list", timeout=300)  # it has now told virtlockd of the folder
+        Libvirt(runner, SYSTEM).run("list", timeout=300)  # waits until it has registered the folder
         virtlockd.retake(old, folder)
     with files.opened(folder / "lock", "append") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)  # so that one of the hosts is the last
         files.set_append_only(folder, False)  # another host may just have ended the move
         lockspace.prune(folder)
         if _is_complete(spec, new, but=node):
-            untie(runner, "the VMs", _ties(runner))
+            untie(runner, "the VMs", _constraint_ids(runner))
             for former in old:
                 lockspace.forget(former)
             files.remove_folder(_moving(new))
@@ -123,15 +124,18 @@ def _folders_of_guests(spec: ClusterSpec) -> list[str]:
     return [spec.folder_of(vm) for vm in housed(spec).vms if vm.name in running]
 
 
-def _tie(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
-    """Let VMs run only where both filesystems are mounted: a host may need either."""
+def _add_constraints(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
+    """Add constraints that let VMs run only where all ``filesystems`` are mounted.
+
+    During the move, a host may need either the old or the new one.
+    """
     known = set(parse(pacemaker.require_cib(runner)).xpath("configuration//primitive/@id"))
     vms = sorted(known.intersection(vm.resource for vm in spec.vms))
     pairs = (after(vm, it.resource, f"leases-{it.name}") for vm in vms for it in filesystems)
     tie(runner, [it for pair in pairs for it in pair])
 
 
-def _ties(runner: Runner) -> set[str]:
+def _constraint_ids(runner: Runner) -> set[str]:
     ids = parse(pacemaker.require_cib(runner)).xpath("configuration/constraints/*/@id")
     return {it for it in ids if it.startswith(LEASE_TIES)}
 
@@ -142,15 +146,15 @@ def _configured(spec: ClusterSpec) -> Filesystem | None:
 
 
 def _is_complete(spec: ClusterSpec, new: Filesystem, but: str = "") -> bool:
-    is_awaited = _awaited(spec, new) - {but} or lockspace.has_old_leases(_folder(new))
+    is_awaited = _pending_hosts(spec, new) - {but} or lockspace.has_old_leases(_folder(new))
     return not is_awaited and _moving(new).exists()  # another host may just have ended the move
 
 
-def _awaited(spec: ClusterSpec, new: Filesystem) -> set[str]:
+def _pending_hosts(spec: ClusterSpec, new: Filesystem) -> set[str]:
     return {node.name for node in spec.nodes if (_moving(new) / node.name).exists()}
 
 
-def _to_forward(spec: ClusterSpec) -> list[Filesystem]:
+def _former_filesystems(spec: ClusterSpec) -> list[Filesystem]:
     others = [] if "libvirt" in spec.as_found else _others(spec)
     return [other for other in others if lockspace.is_in_use(_folder(other))]
 

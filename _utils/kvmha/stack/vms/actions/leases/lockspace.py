@@ -1,4 +1,4 @@
-"""The folders of disk leases on the shared filesystems. During a move, all lead to the new one.
+"""The lockspace directories on the shared filesystems. During a move, old ones link to the new.
 
 virtlockd opens a lease by its path, follows links, and deletes that path when it releases it.
 A move relies on that. At other times the folder is append-only: a guest that pauses on an error
@@ -16,19 +16,22 @@ from kvmha.core import files
 
 
 def is_in_use(folder: Path) -> bool:
-    """Return True if ``folder`` is a lockspace of its own, or ``forward`` was interrupted."""
+    """Return True if ``folder`` is a real lockspace directory, or one that is half moved.
+
+    It is False for the symlink that a completed ``forward`` leaves.
+    """
     return not folder.is_symlink() and (folder.is_dir() or _next(folder).is_symlink())
 
 
 def make(folder: Path) -> None:
-    """Make ``folder`` a lockspace of its own; the leases may have left it earlier."""
+    """Create the lockspace directory ``folder``, replacing any symlink left by an earlier move."""
     if folder.is_symlink():
         files.remove(folder)
     files.make_folder(folder, mode=0o700)
 
 
 def forward(old: Path, new: Path) -> None:
-    """Replace ``old`` by a link to ``new``, which gets a link to each lease that is held.
+    """Replace ``old`` with a symlink to ``new``, and link each held lease into ``new``.
 
     That takes two renames. If this host dies between them, the next start of a VM does the second.
     """
@@ -58,7 +61,7 @@ def prune(new: Path) -> None:
 
 
 def forget(old: Path) -> None:
-    """Remove the former lease files; the link stays."""
+    """Delete the lease files that a move has left of the lockspace ``old``; its symlink stays."""
     files.remove_folder(_held(old))
 
 

@@ -1,4 +1,4 @@
-"""What keeps a snapshot from being created, deleted or reverted to. Changes nothing."""
+"""The preconditions for creating, deleting and reverting to a snapshot. Changes nothing."""
 
 from __future__ import annotations
 
@@ -34,22 +34,22 @@ _UNFIT = {
 
 
 def require_name(name: str) -> None:
-    """Raise Refused unless a snapshot can have this ``name``."""
+    """Raise Refused unless ``name`` is valid for a snapshot."""
     if not _NAME.fullmatch(name):
         hint = "begin with a letter, and use at most 64 letters, digits, '.', '_' and '-'"
         raise Refused(f"{name!r} is not a valid name for a snapshot", hint=hint)
 
 
 def before_create(machine: Machine, name: str) -> Element | None:
-    """Return the running domain, or None; raise Refused if it cannot have the snapshot ``name``."""
+    """Raise Refused if the snapshot ``name`` cannot be taken; return the live XML, None if off."""
     require_name(name)
     vm, root = machine.vm.name, machine.stored()
-    if reasons := list(_unfit(root)):
+    if reasons := list(_unsupported_disks(root)):
         hint = "use the snapshots of the storage array, or a backup"
         raise Refused(f"{vm} cannot have snapshots: {'; '.join(reasons)}", hint=hint)
     if not (disks := overlays.disks(root)):
         raise Refused(f"{vm} has no disk to take a snapshot of")
-    running = _settled(machine)
+    running = _require_idle(machine)
     if running is not None and not disks.keys() & overlays.disks(running).keys():
         raise Refused(f"{vm} runs with other disks than its XML has", hint=restart_command(vm))
     room.require([(path, _NEW_OVERLAY) for path in disks], f"the snapshot of {vm}")
@@ -57,14 +57,17 @@ def before_create(machine: Machine, name: str) -> Element | None:
 
 
 def before_delete(machine: Machine, saved: Saved) -> None:
-    """Raise KvmhaError unless ``saved`` can be merged: a full filesystem pauses all its VMs."""
-    if _settled(machine) is None:
+    """Raise KvmhaError unless the snapshot ``saved`` can be merged.
+
+    That includes enough free space, because a full filesystem pauses all its VMs.
+    """
+    if _require_idle(machine) is None:
         _refuse_foreign_files(machine)
     room.require(growth(machine, saved.layer), f"merging {saved.name} of {machine.vm.name}")
 
 
 def growth(machine: Machine, layer: int) -> Iterator[tuple[str, int]]:
-    """Yield the files that a merge of the overlays ``layer`` may enlarge, and by how many bytes."""
+    """Yield (file, bytes) for each file that may grow when overlay number ``layer`` is merged."""
     for disk in overlays.disks(machine.stored()).values():
         if pair := _pair(machine, disk, layer):
             overlay, below = pair
@@ -73,13 +76,16 @@ def growth(machine: Machine, layer: int) -> Iterator[tuple[str, int]]:
 
 
 def still_deleting(machine: Machine, begun: Begun) -> Refused:
-    """Return the error for any other command while a deletion is unfinished."""
+    """Return the error that refuses other commands while a snapshot deletion is unfinished."""
     hint = begun.command_line(machine.vm.name)
     return Refused(f"the deletion of {begun.name} has begun", hint=hint)
 
 
 def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Element, Layer]]]:
-    """Return the XML of the snapshot ``name``, and its disks, each with the file of that time."""
+    """Check a revert to the snapshot ``name``; return its XML, and (disk, frozen image) pairs.
+
+    Raises KvmhaError if the revert is not possible.
+    """
     catalogue, vm = machine.catalogue(), machine.vm.name
     if not (saved := catalogue.find(name)):
         names = [it.name for it in catalogue.snapshots]
@@ -106,9 +112,9 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
 
 
 def present_place(machine: Machine, name: str, base: str, current: Collection[str]) -> str:
-    """Return which of the files ``current`` is the disk ``base`` of the snapshot ``name``.
+    """Return the path among ``current`` of the disk that was at ``base`` in snapshot ``name``.
 
-    A disk with snapshots can move to another filesystem, but keeps its name.
+    A disk with snapshots can move to another filesystem, but keeps its file name.
     """
     moved = (path for path in current if Path(path).name == Path(base).name)
     if place := base if base in current else next(moved, ""):
@@ -116,15 +122,15 @@ def present_place(machine: Machine, name: str, base: str, current: Collection[st
     raise Refused(f"the snapshot {name} is damaged: {machine.vm.name} no longer has {base}")
 
 
-def _unfit(root: Element) -> Iterator[str]:
+def _unsupported_disks(root: Element) -> Iterator[str]:
     for disk in root.xpath(_WRITABLE):
         place = disk.xpath("string(source/@file | source/@dev)") or overlays.target_of(disk)
         reasons = [reason for path, reason in _UNFIT.items() if disk.xpath(path)]
         yield from (f"{place} {reason}" for reason in reasons[:1])
 
 
-def _settled(machine: Machine) -> Element | None:
-    """Return the running domain, or None; raise Refused if anything else is under way."""
+def _require_idle(machine: Machine) -> Element | None:
+    """Return the live XML, None if the VM is off; raise Refused if other work is under way."""
     _refuse_moving(machine)
     vm, running = machine.vm.name, machine.running()
     if running is None:
@@ -140,7 +146,10 @@ def _settled(machine: Machine) -> Element | None:
 
 
 def _refuse_foreign_files(machine: Machine) -> None:
-    """The merge of a stopped VM opens the whole chain, also below its base."""
+    """Raise Refused if a backing chain leads out of the storage for VMs.
+
+    Merging the disks of a stopped VM opens the whole chain, including files below its base.
+    """
     root = machine.stored()
     for path, format in sorted(overlays.in_use(root)):
         chains.image(path, format, chains.places(machine.cluster, root))
@@ -152,6 +161,6 @@ def _refuse_moving(machine: Machine) -> None:
 
 
 def _pair(machine: Machine, disk: Element, layer: int) -> tuple[Layer, Layer] | None:
-    """Return the overlay number ``layer`` of ``disk`` and the file below; None without it."""
+    """Return overlay number ``layer`` of ``disk`` and its backing file; None if there is none."""
     pairs = pairwise(machine.chain(disk))
     return next((pair for pair in pairs if overlays.layer_of(pair[0].path) == layer), None)

@@ -24,17 +24,26 @@ _PIVOT_SECONDS = 600
 
 
 def may_still_happen(error: CommandFailed) -> bool:
-    """Return True if libvirt has not answered, or is busy with a request of an earlier run."""
+    """Return True if the failed request may still take effect.
+
+    That is so if libvirt has not responded, or is still busy with a request of an earlier run.
+    """
     return error.returncode is None or "state change lock" in error.output
 
 
 def written_by(chain: Sequence[str], index: int) -> list[str]:
-    """Return the lower files that a commit of ``chain[index]`` writes: data, and a backing name."""
+    """Return the backing files that a blockcommit of ``chain[index]`` writes to.
+
+    The file below gets the data. The file above, unless it is the top, gets a new backing name.
+    """
     return [chain[index + 1], *([chain[index - 1]] if index > 1 else [])]
 
 
 class Guest(Libvirt):
-    """The domain ``name`` on this host. A ``target`` is the name of a disk, such as ``vda``."""
+    """The snapshot operations on the libvirt domain ``name`` on this host.
+
+    A ``target`` is the name of a disk, such as ``vda``.
+    """
 
     def __init__(self, runner: Runner, uri: str, name: str) -> None:
         super().__init__(runner, uri)
@@ -42,7 +51,7 @@ class Guest(Libvirt):
         self.freezer = Freezer(runner, uri, name)
 
     def root(self) -> Element | None:
-        """Return the running domain, once it is certain which files it uses; None without one."""
+        """Return the live domain XML after waiting for any pivot; None if the domain is off."""
         root = None
 
         def undecided() -> str:
@@ -68,7 +77,7 @@ class Guest(Libvirt):
         return self.run("domstate", self.name, "--reason").strip() == "paused (user)"
 
     def switch(self, root: Element, paths: Mapping[str, str], *, quiesce: bool) -> Freeze:
-        """Put the overlays ``paths`` on their targets at one instant."""
+        """Switch the guest's disks atomically to the existing overlays ``paths``, by target."""
         disks = E.disks()
         for target in map(str, root.xpath("devices/disk/target/@dev")):
             disk = domain.add(disks, "disk", name=target, snapshot="no")
@@ -80,10 +89,10 @@ class Guest(Libvirt):
         return self.freezer.run(["snapshot-create", *options], [text], freeze=quiesce)
 
     def commit(self, target: str, chain: Sequence[str], index: int, on_bytes: OnBytes) -> None:
-        """Write ``chain[index]`` into the next file, or wait for the job that does so already.
+        """Commit ``chain[index]`` into its backing file, or wait for a commit that is running.
 
-        Returns when the job has ended, well or not, or waits for ``pivot``. ``on_bytes`` aborts it
-        by raising: the overlay stays whole.
+        Returns when the block job has succeeded, has failed, or is ready for ``pivot``.
+        ``on_bytes`` can abort it by raising; the overlay then stays intact.
         """
         blocks = Blocks(self._runner, self.uri)
         with virtlockd.released(self.name, written_by(chain, index)):
@@ -95,24 +104,27 @@ class Guest(Libvirt):
             blocks.wait(self.name, target, on_bytes)
 
     def is_ready(self, target: str) -> bool:
-        """Return True if a commit of the top file waits for ``pivot``."""
+        """Return True if an active commit of the disk ``target`` is ready for ``pivot``."""
         ready = "devices/disk[target/@dev=$dev]/mirror[@job='active-commit'][@ready='yes']"
         root = self._root()
         return root is not None and bool(root.xpath(ready, dev=target))
 
     def pivot(self, target: str) -> None:
-        """Pause the guest, and have it use the lower file. Both are equal until ``resume``."""
+        """Pause the guest and pivot to the backing file, which equals the top until ``resume``."""
         stalls.begin(self.name)
         stalls.hold(self.name)
         self._run_all(["suspend", self.name], ["blockjob", self.name, target, "--pivot"])
 
     def resume(self) -> None:
-        """Let the guest go on after ``pivot``."""
+        """Resume the guest after ``pivot``."""
         stalls.release(self.name)
         if self.is_suspended():
             self.run("resume", self.name)
             stalls.end(self.name)
 
     def _run_all(self, *commands: Sequence[str]) -> None:
-        """One process keeps a pause short. Only a failure of the last command is raised."""
+        """Run ``commands`` in one virsh process, to keep the guest's pause short.
+
+        Only a failure of the last command is raised.
+        """
         self.run("; ".join(map(shlex.join, commands)))

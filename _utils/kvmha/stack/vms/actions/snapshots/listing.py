@@ -1,4 +1,4 @@
-"""What the list of snapshots and the status say about them."""
+"""Describes a VM's snapshots for the snapshot list and the cluster's status."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _STATES = {CREATE: "creating", DELETE: "deleting", REVERT: "reverting"}
 
 
 def rows(usage: Usage) -> list[dict[str, Any]]:
-    """Return the snapshots of a VM as the runner does, oldest first."""
+    """Return one row for each snapshot of a VM, oldest first, as the Salt runner returns them."""
     begun = usage.catalogue.begun
     states = {begun.name: _STATES.get(begun.command, begun.command)} if begun else {}
     return [
@@ -32,7 +32,7 @@ def rows(usage: Usage) -> list[dict[str, Any]]:
 
 
 def notes(vm: str, usage: Usage, now: float) -> Iterator[Problem]:
-    """Yield what is unfinished, and the oldest snapshot if it is old or all together are large."""
+    """Yield warnings about an unfinished snapshot command, and about old or large snapshots."""
     if begun := usage.catalogue.begun:
         text = f"{begun.command} {vm} {begun.name} is running, or was interrupted"
         yield Problem("", text, f"to finish it: {begun.command_line(vm)}", "SNAPSHOT_UNFINISHED")

@@ -1,4 +1,4 @@
-"""One VM as the commands for snapshots see it: its XML, its catalogue, and whether it runs."""
+"""Access to one VM for the snapshot commands: its XML, its snapshot catalogue and its state."""
 
 from __future__ import annotations
 
@@ -31,7 +31,10 @@ _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"
 
 @immutable
 class Machine:
-    """Only a ``task`` may merge, because that can take hours."""
+    """One VM as the snapshot commands access it: its files, its XML and its running guest.
+
+    Merging overlays requires a ``task``, because it can take hours.
+    """
 
     runner: Runner
     cluster: ClusterSpec
@@ -49,7 +52,7 @@ class Machine:
         return catalogues.read(self.cluster, self.vm)
 
     def record(self, catalogue: Catalogue) -> None:
-        """Replace the catalogue."""
+        """Write ``catalogue`` as the VM's list of snapshots."""
         catalogues.write(self.cluster, self.vm, catalogue)
 
     def stored(self) -> Element:
@@ -60,7 +63,10 @@ class Machine:
         return domain_format.parse(text, where=path)
 
     def draft(self, root: Element) -> None:
-        """Prepare ``store``, so that a full filesystem cannot keep the guest paused."""
+        """Write the XML to a draft file, which ``store`` then only has to rename.
+
+        So a full filesystem cannot keep the guest paused.
+        """
         if files.read(self._draft) != (text := domain_format.render(root)):
             files.write(self._draft, text, mode=0o600)
 
@@ -70,7 +76,10 @@ class Machine:
         files.rename(self._draft, xml_path(self.cluster, self.vm))
 
     def running(self) -> Element | None:
-        """Return the domain that runs here, or None; Refused unless the VM then stays off."""
+        """Return the live XML if the VM runs on this node, or None if it is stopped.
+
+        Raises Refused if it runs elsewhere, or if Pacemaker could start it.
+        """
         if (root := self.guest.root()) is not None:
             return root
         name = self.vm.name
@@ -81,16 +90,16 @@ class Machine:
         return None
 
     def is_kept_stopped(self) -> bool:
-        """Return True if Pacemaker is told not to run the VM."""
+        """Return True if the VM's resource has ``target-role=Stopped``."""
         root = cib.parse(pacemaker.require_cib(self.runner))
         return {role.lower() for role in root.xpath(_ROLE, id=self.vm.resource)} == {"stopped"}
 
     def chain(self, disk: Element) -> list[layers.Layer]:
-        """Return the files of ``disk``, from the top to its base."""
+        """Return the backing chain of ``disk``, from the top to its base."""
         return layers.chain(self.runner, overlays.file_of(disk), overlays.format_of(disk))
 
     def save(self, name: str, root: Element, running: Element | None) -> None:
-        """Keep the XML ``root``, the UEFI variables and the TPM's state for the snapshot."""
+        """Save the XML ``root``, the UEFI variables and the TPM state for snapshot ``name``."""
         saved = self._saved / name
         files.make_folder(saved, mode=0o700)
         files.write(saved / _XML, domain_format.render(root), mode=0o600)
@@ -102,18 +111,18 @@ class Machine:
             files.sync(folder)
 
     def saved_xml(self, name: str) -> Element:
-        """Return the XML that ``save`` has kept."""
+        """Return the domain XML saved with the snapshot ``name``."""
         path = self._saved / name / _XML
         if (text := files.read(path)) is None:
             raise Refused(f"the snapshot {name} is damaged: {path} does not exist")
         return domain_format.parse(text, where=str(path))
 
     def saved_firmware(self, name: str) -> FirmwareState:
-        """Return the UEFI variables and the TPM's state that ``save`` has kept."""
+        """Return the UEFI variables and the TPM state saved with the snapshot ``name``."""
         return FirmwareState.read(self._saved / name, self._saved / name / _NVRAM)
 
     def restore_firmware(self, name: str, root: Element) -> None:
-        """Bring back the UEFI variables and the TPM's state of the domain ``root``."""
+        """Restore the UEFI variables and TPM state of snapshot ``name`` to domain ``root``."""
         saved = self._saved / name
         places = {path: self.folder / path.relative_to(saved) for path in saved.glob(_TPM)}
         if (saved / _NVRAM).exists() and store_path(root):

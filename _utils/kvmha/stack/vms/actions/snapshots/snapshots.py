@@ -1,8 +1,9 @@
-"""Creating, deleting and reverting to a snapshot. The caller holds the VM's lock. See ADR 52.
+"""Creates, deletes and reverts to snapshots. The caller holds the VM's lock. See ADR 52.
 
-After the loss of its host a VM starts from the XML in its folder, so that names files with all
-writes at every moment. Each command first records itself in the catalogue, and ``finish`` ends it
-by what the XML, the files and the running domain say then. Each returns notes for the user.
+After a host failure a VM starts from the XML in its folder, so at every moment that XML must name
+files that contain all writes. Each command first records itself in the catalogue. ``finish`` then
+completes or undoes it, depending on the state of the XML, the files and the running domain. Each
+command returns notes for the user.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ from kvmha.stack.vms.libvirt.blocks import OnBytes
 
 
 def create(machine: Machine, name: str, description: str = "") -> list[str]:
-    """Take the snapshot ``name``, unless there is one."""
+    """Take the snapshot ``name``, unless it exists already."""
     notes = finish(machine)
     if (catalogue := machine.catalogue()).find(name):
         return notes
@@ -53,7 +54,7 @@ def create(machine: Machine, name: str, description: str = "") -> list[str]:
 
 
 def delete(machine: Machine, name: str) -> list[str]:
-    """Merge the overlays of the snapshot ``name`` into the files below, if there is one."""
+    """Delete the snapshot ``name``, if it exists, by merging its overlays into the files below."""
     notes = finish(machine)
     catalogue = machine.catalogue()
     if saved := catalogue.find(name):
@@ -66,7 +67,7 @@ def delete(machine: Machine, name: str) -> list[str]:
 def revert(
     machine: Machine, name: str, stop: Callable[[], object], start: Callable[[], object]
 ) -> list[str]:
-    """Put new overlays on the snapshot ``name``; all that is newer is lost."""
+    """Revert to the snapshot ``name`` by creating new overlays on it. All newer data is lost."""
     starts = will_start(machine)
     notes = finish(machine, starts=starts)
     catalogue = machine.catalogue()
@@ -93,13 +94,16 @@ def revert(
 
 
 def will_start(machine: Machine) -> bool:
-    """Return True if a revert starts the VM: it is meant to run, or a revert has stopped it."""
+    """Return True if the VM is to be started after a revert.
+
+    That is so if it is meant to run, or if an interrupted revert has stopped it.
+    """
     begun = machine.catalogue().begun
     return bool(begun and begun.starts) or not machine.is_kept_stopped()
 
 
 def unfinished(cluster: ClusterSpec, vm: Vm) -> Plan:
-    """Return what ``finish`` does."""
+    """Plan the cleanup after an interrupted snapshot command; empty if there was none."""
     if not (begun := catalogues.read(cluster, vm).begun):
         return Plan()
     text = f"clean up after an interrupted {begun.command} of {begun.name}"
@@ -107,10 +111,11 @@ def unfinished(cluster: ClusterSpec, vm: Vm) -> Plan:
 
 
 def finish(machine: Machine, *, starts: bool = False) -> list[str]:
-    """End the command that has begun, if any; a revert that still ``starts`` the VM stays begun.
+    """Complete or undo the snapshot command that the catalogue records as begun, if any.
 
-    A task completes a deletion. The others are completed if they have written the XML, and else
-    given up.
+    A deletion is always completed, which requires a task. A creation or a revert is completed if it
+    has written the XML, and undone otherwise. With ``starts``, a revert that has yet to start the
+    VM stays recorded as begun.
     """
     catalogue = machine.catalogue()
     if not (begun := catalogue.begun):
@@ -142,7 +147,7 @@ def finish(machine: Machine, *, starts: bool = False) -> list[str]:
 
 
 def _free_layer(catalogue: Catalogue, root: Element) -> int:
-    """Return a number that no overlay has ever had: backups know a file by its path."""
+    """Return an overlay number that has never been used, as backups identify files by path."""
     paths = (path for base in overlays.disks(root) for path in layers.existing(base))
     return 1 + max([catalogue.highest_layer(), *map(overlays.layer_of, paths)])
 
@@ -158,7 +163,7 @@ def _require_off(machine: Machine) -> None:
 
 
 def _switch(machine: Machine, saved: Saved) -> tuple[Saved, list[str]]:
-    """Put the running guest on the overlays that the XML names; if libvirt refuses, undo that."""
+    """Switch the running guest to the overlays in the stored XML; undo them if libvirt refuses."""
     name, root, running = machine.vm.name, machine.stored(), machine.running()
     if running is None:
         return saved, []
@@ -171,14 +176,14 @@ def _switch(machine: Machine, saved: Saved) -> tuple[Saved, list[str]]:
         for base, disk in overlays.disks(running).items()
         if base in _at_layer(root, saved.layer)
     }
-    machine.save(saved.name, root, running)  # anew: the run that began this may be long ago
+    machine.save(saved.name, root, running)  # again: the interrupted run may be long ago
     began = time.monotonic()
     try:
         freeze = machine.guest.switch(running, paths, quiesce=not reason)
     except CommandFailed as error:
         running = machine.running()
         if not (may_still_happen(error) or running is None or _at_layer(running, saved.layer)):
-            _give_up(machine, saved)
+            _undo_create(machine, saved)
         raise
     state = "quiesced" if freeze.is_quiesced else "paused"
     notes = [f"{name} was {state} for at most {time.monotonic() - began:.2f} s"]
@@ -187,7 +192,7 @@ def _switch(machine: Machine, saved: Saved) -> tuple[Saved, list[str]]:
     return replace(saved, time=time.time(), is_quiesced=freeze.is_quiesced), notes
 
 
-def _give_up(machine: Machine, saved: Saved) -> None:
+def _undo_create(machine: Machine, saved: Saved) -> None:
     root = machine.stored()
     for disk in _at_layer(root, saved.layer).values():
         below = machine.chain(disk)[1]
@@ -197,9 +202,9 @@ def _give_up(machine: Machine, saved: Saved) -> None:
 
 
 def _merge(machine: Machine, begun: Begun, task: Task) -> list[str]:
-    """Take the overlay of a snapshot out of each disk, one disk after the other."""
+    """Merge the overlays of the snapshot being deleted, one disk at a time; return notes."""
     pauses: list[float] = []
-    _follow(machine)
+    _sync_xml_and_resume(machine)
     for base in overlays.disks(machine.stored()):
         root, running = machine.stored(), machine.running()
         disk, path = overlays.disks(root)[base], overlays.at_layer(base, begun.layer)
@@ -235,7 +240,7 @@ def _commit(
 ) -> float:
     """Merge ``chain[index]`` of the running disk ``live``; return the seconds of the pause.
 
-    ``root`` is the XML for afterwards.
+    ``root`` is the domain XML to store after the merge.
     """
     target, uuid = overlays.target_of(live), live.xpath("string(/domain/uuid)")
     guest, paths = machine.guest, [layer.path for layer in chain]
@@ -253,12 +258,12 @@ def _pivot(machine: Machine, target: str, root: Element) -> float:
     try:
         machine.guest.pivot(target)
     finally:
-        _follow(machine)
+        _sync_xml_and_resume(machine)
     return time.monotonic() - began
 
 
-def _follow(machine: Machine) -> None:
-    """Make the XML name the files that the guest writes, and only then let it go on."""
+def _sync_xml_and_resume(machine: Machine) -> None:
+    """Update the stored XML to the files that the guest writes to, and only then resume it."""
     if (running := machine.running()) is None:
         return
     root, used = machine.stored(), overlays.disks(running)
@@ -275,7 +280,7 @@ def _follow(machine: Machine) -> None:
 
 
 def _require_merged(machine: Machine, base: str, path: str, begun: Begun) -> None:
-    """Raise KvmhaError if anything still needs the overlay ``path``; else make that last."""
+    """Raise KvmhaError if the overlay ``path`` is still in use; else sync the chain to disk."""
     name, running = machine.vm.name, machine.running()
     paths = [layer.path for layer in machine.chain(overlays.disks(machine.stored())[base])]
     if path in paths or (running is not None and running.xpath("//source[@file=$it]", it=path)):

@@ -12,7 +12,7 @@ _SHORTEST_PERIOD = 5.0  # seconds
 
 @immutable
 class Counters:
-    """Seconds of ``cpu`` time, and bytes; or the same for each second. None is unknown."""
+    """A VM's CPU time in seconds and its I/O in bytes, as totals or per second. None is unknown."""
 
     cpu: float | None = 0.0
     disk_read: float | None = 0.0
@@ -23,13 +23,16 @@ class Counters:
 
 @immutable
 class Reading:
-    """The ``totals`` of a QEMU process when it was ``seconds`` old."""
+    """The counters (``totals``) of a QEMU process, read ``seconds`` after it started."""
 
     seconds: float = 0.0
     totals: Counters = field(default_factory=Counters)
 
     def rates_since(self, earlier: Reading) -> Counters:
-        """A total that has fallen, as after the removal of a network card, has no rate."""
+        """Return the rates per second between the reading ``earlier`` and this one.
+
+        A total that has fallen, as after the removal of a network card, has no rate.
+        """
         period = self.seconds - earlier.seconds
 
         def rate(old: float | None, new: float | None) -> float | None:
@@ -42,14 +45,17 @@ class Reading:
 
 @immutable
 class Readings:
-    """Rates count from ``base``. The process is known by the clock tick at which it ``started``."""
+    """The last two readings of one QEMU process. Rates are calculated from the older, ``base``.
+
+    ``started`` is the clock tick of the process's start, which identifies it.
+    """
 
     started: int
     base: Reading = field(default_factory=Reading)
     last: Reading = field(default_factory=Reading)
 
     def after(self, reading: Reading) -> Readings:
-        """Return these with ``reading``, unless it follows the last one too closely for a rate."""
+        """Return the pair advanced to ``reading``; unchanged if that is too soon for a rate."""
         if reading.seconds < self.last.seconds + _SHORTEST_PERIOD:
             return self
         return Readings(self.started, self.last, reading)
@@ -57,9 +63,10 @@ class Readings:
 
 @immutable
 class VmUsage:
-    """A VM since it started on this host, or migrated to it, at the epoch ``start_time``.
+    """The resource usage of a VM since it started on this host, or migrated to it.
 
-    It takes ``host_memory`` bytes there. ``rates`` are averages of the last ``period`` seconds.
+    ``start_time`` is that moment, in epoch seconds. ``host_memory`` is in bytes. ``rates`` are
+    averages over the last ``period`` seconds.
     """
 
     start_time: int

@@ -1,4 +1,4 @@
-"""The usage of this host's VMs, from one ``domstats`` and proc(5). QEMU itself is never asked.
+"""Measures this host's VMs with one ``virsh domstats`` and proc(5), never by querying QEMU.
 
 libvirt asks QEMU's monitor for its statistics of CPU, disks and memory. Even with ``--nowait``,
 one QEMU that hangs would block them for all VMs.
@@ -25,7 +25,7 @@ _HERTZ = os.sysconf("SC_CLK_TCK")
 
 
 def of_host(runner: Runner, uri: str = SYSTEM) -> dict[str, VmUsage]:
-    """Ask libvirt for its domains, and ``measure`` them."""
+    """Return the resource usage of each VM that runs on this host, by name."""
     return measure(Libvirt(runner, uri).domains(traffic=True).values())
 
 
@@ -69,7 +69,7 @@ def _measure(domain: Domain, process: Path, earlier: Readings | None) -> tuple[V
 
 
 def _times(process: Path) -> tuple[int, float]:
-    """Return the tick of its start, and its seconds of CPU time, which include the guest's."""
+    """Return a process's start in clock ticks, and its CPU seconds, including the guest's."""
     stat = (process / "stat").read_bytes().rpartition(b")")[2].split()
     return int(stat[_START]), (int(stat[_USER]) + int(stat[_SYSTEM])) / _HERTZ
 
