@@ -49,7 +49,9 @@ def plan_stop_in(
 ) -> Plan:
     """Plan to stop ``vms``, given their ``folders``. Like ``plan_stop``, but needs no pillar."""
     todo = _propose_stop(runner, vms, force, pacemaker.require_cib(runner)).plan
-    ended = (cancellation(Path(folder).name, job) for folder, job in _cancellable_jobs(folders).items())
+    ended = (
+        cancellation(Path(folder).name, job) for folder, job in _cancellable_jobs(folders).items()
+    )
     return replace(todo, impact=(*ended, *todo.impact))
 
 

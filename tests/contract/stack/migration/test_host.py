@@ -140,10 +140,12 @@ def test_a_port_that_nobody_filters_is_no_fault(example, changed):
         port = server.getsockname()[1]
         changes = {"libvirt.migration": {"port_min": 1024, "port_max": port}}
         spec = load(changed(example("lab"), changes))
-        assert migration._knock("127.0.0.1", spec) == ""
-    assert migration._knock("127.0.0.1", spec) == ""  # refused: nobody moves a VM just now
+        assert migration._probe_port("127.0.0.1", spec) == ""
+    assert migration._probe_port("127.0.0.1", spec) == ""  # refused: nobody moves a VM just now
 
 
 def test_a_port_behind_which_there_is_no_host_is_a_fault(example):
     spec = load(example("lab"))
-    assert migration._knock("255.255.255.255", spec).startswith("255.255.255.255, port 49215: ")
+    assert migration._probe_port("255.255.255.255", spec).startswith(
+        "255.255.255.255, port 49215: "
+    )

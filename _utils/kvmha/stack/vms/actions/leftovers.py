@@ -124,7 +124,9 @@ def _uses(runner: Runner, spec: ClusterSpec, vm: str) -> Iterator[tuple[str, str
     yield from ((f"pool {pool.name}", pool.target or "") for pool in spec.libvirt.pools)
     libvirt = Libvirt(runner)
     texts += libvirt.xmls(list(libvirt.domains())).items()
-    texts += [(home.name, files.read(_xml(home)) or "") for home in _vm_folders(spec) if home.name != vm]
+    texts += [
+        (home.name, files.read(_xml(home)) or "") for home in _vm_folders(spec) if home.name != vm
+    ]
     for name, text in texts:
         yield from ((name, path) for path in needed_by(spec, text))
 

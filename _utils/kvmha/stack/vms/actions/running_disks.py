@@ -147,7 +147,11 @@ def copy(
     node: str,
 ) -> Plan:
     """Move and convert the disks of ``vm``, as one task; return what was done."""
-    if homes.wanted(spec, vm) is not vm or not any(places.copies(spec, vm)) or _blocking_job(spec, vm):
+    if (
+        homes.wanted(spec, vm) is not vm
+        or not any(places.copies(spec, vm))
+        or _blocking_job(spec, vm)
+    ):
         return Plan()
     listed = _misplaced(spec, vm, blocks.listed().get(vm.name, ()))
     if not (subject := ", ".join(block.target for _, block in listed)):

@@ -1,9 +1,9 @@
-"""Disk images, told apart by their first bytes, and whether they refer to other files.
+"""Identifies disk images by their first bytes, and finds their references to other files.
 
-Whoever makes an image decides what is in its header: a backing file or an external data file can
-be any file of the host, whose content a guest would then see. Images of other formats can do the
-same (extents of vmdk, parents of vhdx); a deployment takes only qcow2 and raw.
-Sources: docs/interop/ and block/*.c of QEMU.
+An image's author controls its header: a backing file or an external data file can be any file of
+the host, whose content a guest would then see. Other formats can do the same (extents of vmdk,
+parents of vhdx); a deployment accepts only qcow2 and raw. Sources: docs/interop/ and block/*.c of
+QEMU.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.values import SECTOR
 
 Read = Callable[[int, int], bytes]  # takes an offset and a count
-HEADER = 512  # bytes that `identify` wants
+HEADER = 512  # bytes that `identify` needs
 _QCOW = b"QFI\xfb"
 _EXTERNAL_DATA, _SUBCLUSTERS = 1 << 2, 1 << 4  # of qcow2's incompatible features
 _OFFSET, _COMPRESSED, _ZEROS = (1 << 56) - SECTOR, 1 << 62, 1  # in an entry of its tables
@@ -67,9 +67,9 @@ PACKED_SUFFIXES = (
 
 @immutable
 class Image:
-    """A disk image: its format and the size, in bytes, that a guest sees.
+    """A disk image: its format, and its virtual size in bytes.
 
-    ``refers`` says to what kind of other file it refers; empty for one that stands alone.
+    ``refers`` names the kind of file that it depends on ("a backing file"); empty if there is none.
     """
 
     format: str
@@ -79,7 +79,7 @@ class Image:
 
 @immutable
 class Header:
-    """The claims of a qcow2 header. ``backing`` is a file's name, or empty."""
+    """The unverified fields of a qcow2 header. ``backing`` is the backing file's name, or empty."""
 
     backing: str = ""
     backing_format: str = ""
@@ -88,9 +88,9 @@ class Header:
 
 
 def identify(head: bytes, length: int) -> Image:
-    """Return what an image is that begins with ``head`` and is ``length`` bytes long.
+    """Return the format and virtual size of an image, from its first bytes and its file length.
 
-    What has no known beginning is raw.
+    A file without a known signature is raw.
     """
     if head[:4] == _QCOW and len(head) >= 32:
         version = int.from_bytes(head[4:8], "big")
@@ -103,9 +103,10 @@ def identify(head: bytes, length: int) -> Image:
 
 
 def require_disk(head: bytes, name: str) -> None:
-    """Raise KvmhaError if the file ``name``, which begins with ``head``, is known to be no disk.
+    """Raise KvmhaError if the first bytes ``head`` show that the file ``name`` is not a disk.
 
-    A raw disk can begin with anything else. A guest's own disk must not be judged by its content.
+    It recognises archives, web pages and the like; a raw disk can begin with anything else. Never
+    use it on a guest's own disk, whose content the guest controls.
     """
     for kind, (beginning, command) in _PACKED.items():
         if re.match(beginning, head, re.DOTALL):
@@ -140,7 +141,7 @@ def qcow2_header(read: Read) -> Header:
 
 
 def _backing_format(read: Read, at: int, end: int) -> str:
-    """Search the header's extensions, which lie between ``at`` and ``end``."""
+    """Return the backing format from the header extensions between ``at`` and ``end``."""
     for _ in range(_MOST_EXTENSIONS):
         kind, length = struct.unpack(">II", (read(at, 8) if at < end else b"").ljust(8, b"\0"))
         if not kind:
@@ -156,7 +157,7 @@ def _name(read: Read, at: int, length: int) -> str:
 
 
 def is_whole_qcow2(read: Read, length: int) -> bool:
-    """Return True if a qcow2 file of ``length`` bytes has all that its tables point to.
+    """Return False if a qcow2 file is truncated: its tables point past its ``length`` in bytes.
 
     QEMU reads zeros past the end of a file, and ``qemu-img check`` allows a cluster to be missing.
     """
@@ -184,7 +185,7 @@ def _entries(table: bytes) -> tuple[int, ...]:
 
 
 def _end(entry: int, bits: int, used: int) -> int:
-    """Return where the first ``used`` bytes of a cluster end in the file."""
+    """Return the file offset at which the first ``used`` bytes of an L2 entry's cluster end."""
     if entry & _COMPRESSED:
         more_sectors, offset = divmod(entry % _COMPRESSED, 1 << 70 - bits)
         return (offset // SECTOR + 1 + more_sectors) * SECTOR

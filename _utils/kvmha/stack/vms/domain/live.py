@@ -1,4 +1,4 @@
-"""What of a changed domain XML a running domain can take at once, and what waits for its start."""
+"""Splits the changes to a domain XML into live changes and those that wait for the next start."""
 
 from __future__ import annotations
 
@@ -28,9 +28,10 @@ _PATH = "source/@*[name()='file' or name()='dev']"
 
 @immutable
 class LiveChange:
-    """How ``change`` is made: a command of virsh with what follows the domain's name.
+    """One change to a running domain, with the virsh command (``verb``) that makes it.
 
-    ``part`` is the device or element that changes, ``xml`` the device that comes, goes or changes.
+    ``arguments`` follow the domain's name. ``part`` names the device or element that changes.
+    ``xml`` is the device to attach, detach or update.
     """
 
     change: Change
@@ -41,30 +42,33 @@ class LiveChange:
 
     @property
     def key(self) -> str:
-        """The name by which a domain remembers that it has refused this step."""
+        """The ID of this step in the domain's metadata, which lists the refused steps."""
         text = f"{self.verb} {self.part} {self.change.new}"
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
 
 @immutable
 class Live:
-    """What can be done to a running domain, and what it then still is not."""
+    """The differences between a running domain and its desired XML.
+
+    ``steps`` can be applied live; ``rest`` waits for the next start.
+    """
 
     steps: tuple[LiveChange, ...] = ()
     rest: tuple[Change, ...] = ()
 
     @property
     def changes(self) -> tuple[Change, ...]:
-        """What the steps change."""
+        """The changes that can be applied live."""
         return tuple(step.change for step in self.steps)
 
     @property
     def outstanding(self) -> tuple[Change, ...]:
-        """All that the domain is not, while nothing is done to it."""
+        """All differences, whether they can be applied live or need a restart."""
         return (*self.changes, *self.rest)
 
     def added_to(self, todo: Plan, name: str) -> Plan:
-        """Return ``todo`` with what VM ``name`` takes at once; the rest waits for its start."""
+        """Return the plan ``todo`` plus the live changes of VM ``name``; the rest become notes."""
         notes = (f"at the next VM start: {change.text()}" for change in self.rest)
         pending = (name,) if self.rest else ()
         changes = (*todo.changes, *self.changes)
@@ -79,14 +83,14 @@ def live(
     on_request: bool = False,
     exists: Callable[[str], bool] = bool,
 ) -> Live:
-    """Return how the domain ``running`` becomes ``desired`` as far as that goes while it runs.
+    """Compare the live XML ``running`` with ``desired``; return the live steps and the rest.
 
-    The balloon within the memory it started with, processors within their maximum, disks on
-    buses that can be plugged, network cards with an address, their networks, and each CD whose
-    image ``exists``. Only what the spec once named is unplugged. Source: virsh(1).
+    These can change live: the balloon within the memory at start, vCPUs within their maximum, disks
+    on hotpluggable buses, network cards with an address, their networks, and each CD whose image
+    ``exists``. Only devices that the pillar once named are unplugged. Source: virsh(1).
 
-    ``on_request``: a person has asked for this VM with ``live=True``. That permits unplugging, and
-    repeats what the domain has refused.
+    ``on_request`` means that a user has asked for this VM with ``live=True``. That permits
+    unplugging, and retries the steps that the domain has refused.
     """
     after = copy.deepcopy(running)
     refused = set() if on_request else merge.refused(running)
@@ -120,9 +124,10 @@ def record(
     done: Collection[LiveChange],
     refused: Collection[LiveChange] = (),
 ) -> str:
-    """Return the metadata that tells the next plan what is ours in ``running`` after ``done``.
+    """Return the metadata that lists kvmha's values in ``running``, after the steps ``done``.
 
-    What waits for the next start stays recorded, as does a device that the guest has kept.
+    The next plan reads it. A value that waits for the next start stays listed, as does a device
+    that the guest has not released.
     """
     changed = {step.part for step in done if step.verb != DETACH}
     present = {domain.device_of(address) for address in domain.values(running)}
@@ -132,7 +137,7 @@ def record(
         part = domain.device_of(name)
         if part in present or not part.startswith(("disk[", "interface[", "controller[")):
             names.add(name)
-    memory = _wanted(desired) if "currentMemory" in changed else merge.asked_memory(running)
+    memory = _current_memory(desired) if "currentMemory" in changed else merge.asked_memory(running)
     keys = merge.refused(running) - {step.key for step in done}
     return merge.marker(names, memory, keys | {step.key for step in refused})
 
@@ -141,7 +146,7 @@ _Take = Callable[[LiveChange], bool]  # adds a step; False if the domain has ref
 
 
 def _memory(after: domain.Element, desired: domain.Element, take: _Take) -> None:
-    have, want = merge.asked_memory(after) or _wanted(after), _wanted(desired)
+    have, want = merge.asked_memory(after) or _current_memory(after), _current_memory(desired)
     has_balloon = after.xpath("devices/memballoon[not(@model='none')]")
     if want != have and has_balloon and 0 < want <= _size(after, "memory"):
         change = _change("currentMemory", values.size(have), values.size(want))
@@ -152,9 +157,10 @@ def _memory(after: domain.Element, desired: domain.Element, take: _Take) -> None
 
 
 def _processors(after: domain.Element, desired: domain.Element, take: _Take) -> None:
-    """libvirt removes only processors that are marked as hotpluggable, such as added ones.
+    """Add the step that changes the number of vCPUs, if that is possible live.
 
-    An emulated one stays: QEMU 7.2 crashes at the next hotplug after it has removed one.
+    libvirt removes only vCPUs that are marked as hotpluggable, such as added ones. An emulated vCPU
+    stays: QEMU 7.2 crashes at the next hotplug after it has removed one.
     """
     vcpu, desired_vcpu = after.find("vcpu"), desired.find("vcpu")
     if vcpu is None or desired_vcpu is None:
@@ -175,7 +181,7 @@ def _unplug(after: domain.Element, desired: domain.Element, take: _Take, loss: D
     leaving = merge.owned(after) - merge.owned(desired)
     for name, device in reversed(list(_hot_devices(after, desired))):
         is_needed = device.tag == "controller" and after.xpath("devices/disk/target[@bus='scsi']")
-        if name in leaving and _is_seed(device):  # seeds.py takes it out, without permission
+        if name in leaving and _is_seed(device):  # seeds.py detaches it; that needs no permission
             after.find("devices").remove(device)
         elif name in leaving and not is_needed:
             old = domain.describe(defaults.lasting(after), name)
@@ -215,7 +221,7 @@ def _hot_devices(
     devices, own = domain.devices_by_name(root).items(), f"self::disk/{_PATH}"
     for name, device in sorted(devices, key=lambda item: item[1].tag != "controller"):
         is_new = name not in names and paths.isdisjoint(map(overlays.base_of, device.xpath(own)))
-        if is_new and _is_hot(device):
+        if is_new and _is_hotpluggable(device):
             yield name, device
 
 
@@ -223,14 +229,14 @@ def _is_seed(device: domain.Element) -> bool:
     return bool(device.xpath("string(self::disk[readonly]/source/@file)").endswith(f"/{SEED}"))
 
 
-def _is_hot(device: domain.Element) -> bool:
+def _is_hotpluggable(device: domain.Element) -> bool:
     if device.tag == "interface" or device.xpath(f"self::{_SCSI}"):
         return bool(match.identity(device))
     is_fixed = device.get("device", "disk") in ("cdrom", "floppy")
     return device.tag == "disk" and not is_fixed and device.find("target").get("bus") in HOT_BUSES
 
 
-def _wanted(root: domain.Element) -> int:
+def _current_memory(root: domain.Element) -> int:
     return _size(root, "currentMemory") or _size(root, "memory")
 
 

@@ -1,4 +1,4 @@
-"""What in a domain's XML keeps it from migrating live, on any host.
+"""Finds the devices and settings in a domain XML that prevent live migration on any host.
 
 Sources: qemuMigrationSrcIsAllowed in libvirt's src/qemu/qemu_migration.c, and the callers of
 migrate_add_blocker in QEMU.
@@ -32,7 +32,7 @@ _NEVER = {
     "[not(../../clock/timer[@name='tsc']/@frequency)]": "the CPU feature invtsc, but no frequency "
     "for the timer tsc",
 }
-# What libvirt refuses before a version. From then on, QEMU decides.
+# Devices that libvirt refuses to migrate before the given version. From then on, QEMU decides.
 _SINCE = {
     "devices/hostdev[not(@type='usb')][not(teaming)]": ((8, 6), "a passed-through device"),
     "devices/interface[@type='vdpa']": ((8, 6), "a vDPA card"),
@@ -48,12 +48,12 @@ TPM_NEEDS = "libvirt 8.10, swtpm 0.8 and one user id for swtpm"
 
 
 def certain(root: Any) -> list[str]:
-    """Return what the domain has that no version of libvirt and QEMU migrates."""
+    """Describe the domain's devices and settings that no libvirt or QEMU can migrate live."""
     return [text for path, text in _NEVER.items() if root.xpath(path)]
 
 
 def too_new(root: Any, libvirt: Version) -> Iterator[str]:
-    """Yield what the domain has that only a later version than ``libvirt`` migrates."""
+    """Describe the domain's devices that need a newer version than ``libvirt`` to migrate live."""
     for path, (since, text) in _SINCE.items():
         if libvirt < since and root.xpath(path):
             yield f"{text}, which needs libvirt {_dotted(since)} to migrate"
@@ -65,7 +65,10 @@ def is_up_to_qemu(root: Any) -> bool:
 
 
 def shared_tpm(**versions: Version) -> str:
-    """Return why this ``libvirt`` and ``swtpm`` cannot hand over a TPM's shared state, or ""."""
+    """Return why these versions cannot migrate a TPM with state on shared storage, or "".
+
+    The keywords are ``libvirt`` and ``swtpm``.
+    """
     old = [
         f"{name} {_dotted(since)}, not {_dotted(versions[name])}"
         for name, since in _SHARED_TPM.items()

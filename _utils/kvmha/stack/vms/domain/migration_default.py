@@ -1,4 +1,4 @@
-"""Which VMs migrate live without the key ``migrate``: those that the pillar shows to be able.
+"""Sets the default of the pillar key ``migrate``: true if the pillar shows that the VM can.
 
 See docs/adr/0064-vms-migrate-by-default.md.
 """
@@ -31,9 +31,9 @@ _STATIC_LABEL = "seclabel[@type='static' or @type='none'][not(@model != 'selinux
 
 
 def resolved(spec: ClusterSpec) -> ClusterSpec:
-    """Return the valid ``spec`` with a value for each ``migrate``.
+    """Return the validated ``spec`` with ``migrate`` set to true or false for every VM.
 
-    A VM with a TPM counts as restarting until ``on_this_host`` has read its XML.
+    A VM with a TPM counts as restarting when it moves, until ``on_this_host`` has read its XML.
     """
     unset = [vm for vm in spec.vms if vm.migrate is None and not _lack_of_transport(spec)]
     own = _configured_in_cib(spec)
@@ -65,9 +65,9 @@ def obstacle(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def needs_label(spec: ClusterSpec, vm: Vm) -> bool:
-    """Return True if ``vm`` needs a label to migrate on hosts whose SELinux confines VMs.
+    """Return True if ``vm`` needs a static SELinux label to migrate, where SELinux confines VMs.
 
-    Only a host knows whether it is one: see ``selinux.confines_vms``.
+    Only the host itself knows whether SELinux does: see ``selinux.confines_vms``.
     """
     conf, root = spec.libvirt.qemu_conf, encode(vm.domain) if vm.domain else None
     is_confined = conf.get("security_default_confined", 1) or (vm.domain and vm.domain.seclabels)
@@ -93,7 +93,10 @@ def _files(root: Any) -> list[str]:
 
 
 def _lack_of_transport(spec: ClusterSpec) -> str:
-    """Return why kvmha may not connect the hosts. No default opens a port without a password."""
+    """Return why kvmha cannot set up a migration transport, or an empty string if it can.
+
+    No default may open a port without a password, so tcp needs an explicit ``migrate: true``.
+    """
     migration = spec.libvirt.migration
     if len(spec.nodes) < 2:
         return "the cluster has one node"
@@ -106,7 +109,7 @@ def _lack_of_transport(spec: ClusterSpec) -> str:
 
 
 def _configured_in_cib(spec: ClusterSpec) -> set[str]:
-    """Return the resources for which ``cib`` decides whether they migrate."""
+    """Return the resources whose ``allow-migrate`` is set under the pillar key ``cib``."""
     return {
         resource.id
         for resource in flatten(spec.cib.resources)

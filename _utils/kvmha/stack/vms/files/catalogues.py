@@ -1,4 +1,4 @@
-"""The catalogue of a VM's snapshots, in its folder."""
+"""Reads and writes the catalogue of a VM's snapshots, ``.snapshots.json`` in its folder."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _SECTOR = 512  # the unit of st_blocks
 
 @cached_query
 def names(cluster: ClusterSpec, vm: Vm) -> tuple[str, ...]:
-    """Return the snapshots of ``vm``, oldest first, with one that is being created or deleted."""
+    """Return the VM's snapshot names, oldest first, including one being created or deleted."""
     return tuple(saved.name for saved in read(cluster, vm).snapshots)
 
 
@@ -42,13 +42,13 @@ def read_in(folder: str) -> Catalogue:
 
 
 def write(cluster: ClusterSpec, vm: Vm, catalogue: Catalogue) -> None:
-    """Replace the catalogue of ``vm``, but for its ``last_layer``, which never falls."""
+    """Replace the snapshot catalogue of ``vm``. Its ``last_layer`` never decreases."""
     last = max(read(cluster, vm).highest_layer(), catalogue.highest_layer())
     files.write(_path(cluster, vm), records.text_of(replace(catalogue, last_layer=last)))
 
 
 def usages(cluster: ClusterSpec) -> dict[str, Usage]:
-    """Return the VMs that have snapshots. Runs no program."""
+    """Return the snapshots and their disk usage for each VM that has any. Runs no program."""
     catalogues = ((vm, read(cluster, vm)) for vm in cluster.vms)
     return {vm.name: usage(cluster, vm, it) for vm, it in catalogues if it != Catalogue()}
 

@@ -1,6 +1,7 @@
-"""No VM gets the UUID, a MAC address or a disk of another, in the pillar or not. See ADR 92.
+"""Keeps a VM from getting another VM's UUID, MAC address or disk. See ADR 92.
 
-The stored domain XMLs are the only record. They are read only for a VM that gains one of these.
+The other VM need not be in the pillar: the stored domain XMLs are the only record. They are read
+only for a VM that gains one of these.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ _SETTINGS = {_UUID: "domain.uuid", _MAC: "mac", _DISK: "disk"}
 
 
 class _Claim(NamedTuple):
-    """Two VMs may have the same disk if it ``is_shared`` in both."""
+    """A UUID, MAC address or disk that a VM uses. Two VMs may use a disk that both share."""
 
     kind: str
     value: str
@@ -41,7 +42,7 @@ class _Claim(NamedTuple):
 
 
 class _Owner(NamedTuple):
-    """The VM ``name``, whose domain XML is at ``path``."""
+    """An existing VM: its name, the path of its domain XML, and the UUID, MACs and disks in it."""
 
     name: str
     path: str
@@ -49,7 +50,10 @@ class _Owner(NamedTuple):
 
 
 def guarded(spec: ClusterSpec, vm: Vm, plan: Callable[[], Plan]) -> Plan:
-    """Return the ``plan`` of ``vm``; Refused if it takes from another VM, or a rename is due."""
+    """Return the result of ``plan()`` for ``vm``, after checking for conflicts with other VMs.
+
+    Raises Refused if ``vm`` would get another VM's UUID, MAC address or disk, or a rename is due.
+    """
     names.require_renamed(spec, vm)
     try:
         todo = plan()
@@ -62,7 +66,7 @@ def guarded(spec: ClusterSpec, vm: Vm, plan: Callable[[], Plan]) -> Plan:
 
 
 def require_own(spec: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused if the pillar adds something of another VM to ``vm``."""
+    """Raise Refused if the pillar gives ``vm`` the UUID, a MAC address or a disk of another VM."""
     text = read_xml(xml_path(spec, vm))
     if text is None and not (_owners(spec) or _renames(spec)):
         return
@@ -73,7 +77,10 @@ def require_own(spec: ClusterSpec, vm: Vm) -> None:
 def refuse_taken(
     spec: ClusterSpec, vm: Vm, root: domain.Element, stored: domain.Element | None
 ) -> None:
-    """Do the same for the domain ``root``, which is to replace ``stored``."""
+    """Raise Refused if the XML ``root`` adds another VM's UUID, MAC or disk to ``stored``.
+
+    For a new VM (no ``stored``), also refuses the former name of a renamed VM.
+    """
     if stored is None:
         _refuse_former_name(spec, vm)
     had = () if stored is None else tuple(_claims(spec, stored))
@@ -100,13 +107,13 @@ def _refuse_former_name(spec: ClusterSpec, vm: Vm) -> None:
 
 
 def _rivals(spec: ClusterSpec, others: list[_Owner], claim: _Claim) -> Iterator[_Owner]:
-    """Yield those of ``others`` that have ``claim``, unless the pillar takes it from them."""
+    """Yield the VMs in ``others`` that use ``claim``, unless the pillar removes it from them."""
     listed = _listed(spec)
     for owner in others:
         if owner.name not in listed:
             if any(_collide(spec, claim, other) for other in owner.claims):
                 yield owner
-        elif claim.kind != _DISK and claim in owner.claims:  # ``disk_owners`` judges their disks
+        elif claim.kind != _DISK and claim in owner.claims:  # ``disk_owners`` checks their disks
             stored = domain.parse(read_xml(owner.path) or "", where=owner.path)
             if claim in _claims(spec, complete(spec, listed[owner.name], stored, None)):
                 yield owner
@@ -132,7 +139,7 @@ def _hint(spec: ClusterSpec, vm: Vm, owner: _Owner, claim: _Claim, *, is_new: bo
 
 
 def _claims(spec: ClusterSpec, root: domain.Element) -> Iterator[_Claim]:
-    """Yield them in libvirt's spelling."""
+    """Yield the UUID, MAC addresses and disks of a domain, normalised as libvirt writes them."""
     if digits := re.sub(r"[\s-]", "", root.findtext("uuid", "")).lower():
         yield _Claim(_UUID, re.sub(r"^(.{8})(.{4})(.{4})(.{4})", r"\1-\2-\3-\4-", digits))
     for mac in select(root, "devices/interface/mac/@address"):
@@ -176,7 +183,10 @@ def _owners(spec: ClusterSpec) -> list[_Owner]:
 
 @derived
 def _reader(spec: ClusterSpec) -> Callable[[str, str], _Owner]:
-    """A run that creates many VMs parses each XML once, and not once for each of them."""
+    """Return a caching parser that turns the path and text of a domain XML into an ``_Owner``.
+
+    A run that creates many VMs parses each XML once, and not once for each of them.
+    """
 
     @functools.cache
     def read(path: str, text: str) -> _Owner:

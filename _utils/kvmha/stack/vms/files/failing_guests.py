@@ -1,4 +1,4 @@
-"""The guests that the resource agent leaves running although their checks do not pass."""
+"""Lists the guests that the resource agent leaves running although their health checks fail."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ from kvmha.stack.agents.state import RUN
 
 
 def reasons(root: Path = Path("/")) -> dict[str, str]:
-    """Return the reason for each such VM on this host."""
+    """Return the reason by VM, for this host's VMs that run on despite failing guest checks."""
     paths = sorted(files.below(root, f"{RUN}/left-running").glob("[!.]*"))
     return {path.name: text for path in paths if (text := (files.read(path) or "").strip())}

@@ -1,4 +1,4 @@
-"""The content of a VM's UEFI variables and TPM, on its way into a backup or another VM."""
+"""Reads and writes a VM's UEFI variables and TPM state, to copy them to a backup or another VM."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ _TPM_STATE = re.compile(r"tpm/tpm(2|1\.2)/tpm[\w.-]*", re.ASCII)  # not swtpm's 
 
 @dataclass(frozen=True, repr=False)
 class FirmwareState:
-    """``tpm`` has the files by their paths in the VM's folder."""
+    """The contents of a VM's UEFI variable store and TPM state files.
+
+    ``tpm`` is keyed by each file's path relative to the VM's folder.
+    """
 
     variables: bytes
     tpm: Mapping[str, bytes]
@@ -39,13 +42,13 @@ class FirmwareState:
 
 
 def default_store(vm: str, root: Element) -> str:
-    """Return the name that libvirt gives to the file with the variables of the domain ``root``."""
+    """Return libvirt's default name for the NVRAM file of the domain ``root``."""
     is_qcow2 = root.xpath("os/*[self::loader or self::nvram][@format='qcow2']")
     return f"{vm}_VARS.{'qcow2' if is_qcow2 else 'fd'}"
 
 
 def store_of(folder: Path, root: Element) -> Path:
-    """Return the file with the variables of the domain ``root``, whose VM has ``folder``."""
+    """Return the path of the NVRAM file of the domain ``root``, whose VM is in ``folder``."""
     return folder / (store_path(root) or default_store(folder.name, root))
 
 

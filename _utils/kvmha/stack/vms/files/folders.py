@@ -1,4 +1,4 @@
-"""Copying the folder of a VM to another filesystem, and deleting the copy that it does not use."""
+"""Copies a VM's folder to another filesystem, and then deletes whichever copy is unused."""
 
 from __future__ import annotations
 
@@ -26,32 +26,35 @@ _WITH_PATHS = re.compile(r"monitor|disks\.json|\.[^/]+\.json|\.snapshots/[^/]+/d
 
 @immutable
 class Relocation:
-    """``.relocation.json``, in both folders: ``files`` may be both in ``old`` and in ``new``."""
+    """The record of a VM folder's move from ``old`` to ``new``: ``.relocation.json`` in both.
+
+    ``files`` lists the files that may exist in both folders.
+    """
 
     old: str
     new: str
     files: tuple[str, ...] = ()
 
     def spare(self, home: str) -> str:
-        """Return the other folder than ``home``."""
+        """Return whichever of the two folders is not ``home``."""
         return self.old if home == self.new else self.new
 
 
 def begun(folder: str) -> Relocation | None:
-    """Return the move from or to ``folder`` that has not ended, if any."""
+    """Return the record of an unfinished move from or to ``folder``, or None."""
     path = Path(folder, RECORD)
     hint = f"see docs/how-to/change-filesystem.md#after-a-failure, then: {records.removal(path)}"
     return records.parse(Relocation, files.read(path), path, hint=hint)
 
 
 def named(root: Element, folder: str) -> set[str]:
-    """Return the paths below ``folder`` that the domain ``root`` names; of overlays, their base."""
+    """Return the paths below ``folder`` in the XML ``root``, with overlays mapped to their base."""
     paths = root.xpath("(//@* | //text())[starts-with(normalize-space(), $it)]", it=f"{folder}/")
     return {overlays.base_of(path.strip()) for path in paths}
 
 
 def discard(record: Relocation, home: str, used: Collection[str]) -> None:
-    """Delete the files of ``record`` from the spare folder, except those that are ``used``."""
+    """Delete the moved files from the folder that is not ``home``, except the ``used`` ones."""
     spare = Path(record.spare(home))
     present = set(_files(spare))
     for name in (*reversed(record.files), RECORD):  # the XML first
@@ -72,14 +75,14 @@ class Copier:
         self._copied: dict[str, tuple[int, int]] = {}
 
     def refuse_taken(self, ours: Collection[str] = ()) -> None:
-        """Raise Refused if a file would be overwritten that is not one of ``ours``."""
+        """Raise Refused if the copy would overwrite a file that is not listed in ``ours``."""
         for name in self._versions():
             if overlays.base_of(name) not in ours and (path := Path(self.new, name)).exists():
                 hint = f"rename or remove {path}"
                 raise Refused(f"cannot move {self.old}: {path} already exists", hint=hint)
 
     def record(self, names: Collection[str] = ()) -> None:
-        """Note that the move has begun, and that the files ``names`` are about to be copied."""
+        """Write the move's record to both folders, adding the files ``names`` to be copied."""
         listed = sorted({*self._copied, *names}, key=self._order)
         text = records.text_of(Relocation(self.old, self.new, tuple(listed)))
         for folder in (self.old, self.new):
@@ -102,7 +105,7 @@ class Copier:
         self._copied |= due
 
     def require_current(self) -> None:
-        """Raise KvmhaError unless the copy is whole, and no file has changed since."""
+        """Raise KvmhaError unless all files are copied, and none has changed since."""
         if changed := self._versions().items() ^ self._copied.items():
             text = f"{self.old}/{min(changed)[0]} has changed while it was copied"
             raise KvmhaError(text, hint=DEPLOY)

@@ -1,4 +1,4 @@
-"""What is written about the snapshots of a VM."""
+"""The data format of a VM's snapshot catalogue."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ CREATE, DELETE, REVERT = "snapshot_vm", "delete_snapshot", "revert_vm"  # the co
 
 @immutable
 class Saved:
-    """One snapshot: what the disks hold below their overlays with the number ``layer``.
+    """One snapshot: the content of the disks below their overlays with the number ``layer``.
 
-    It ``is_quiesced`` if the guest had frozen its filesystems, or was off.
+    ``is_quiesced`` is True if the guest had frozen its filesystems, or was off.
     """
 
     name: str
@@ -27,9 +27,10 @@ class Saved:
 
 @immutable
 class Begun:
-    """A command that has not ended, with the overlays that it creates or merges.
+    """An unfinished snapshot command: the creation, deletion or revert of the snapshot ``name``.
 
-    A revert that has stopped the VM ``starts`` it again.
+    ``layer`` is the number of the overlays that it creates or merges. ``starts`` is True for a
+    revert that must start the VM again.
     """
 
     command: str
@@ -38,7 +39,7 @@ class Begun:
     starts: bool = False
 
     def command_line(self, vm: str) -> str:
-        """Return what to type to finish it."""
+        """Return the ``salt-run`` command line that finishes this command for ``vm``."""
         confirm = "" if self.command == CREATE else f" confirm={vm}"
         return f"salt-run kvmha.{self.command} {vm} {self.name}{confirm}"
 
@@ -56,7 +57,7 @@ class Catalogue:
     last_layer: int = field(default=0, compare=False)
 
     def highest_layer(self) -> int:
-        """Return the highest number that is or was in use."""
+        """Return the highest overlay number that has ever been used."""
         return max([self.last_layer, *(saved.layer for saved in self.snapshots)])
 
     def find(self, name: str) -> Saved | None:
@@ -74,7 +75,7 @@ class Catalogue:
 
 @immutable
 class Usage:
-    """A catalogue with the bytes that each snapshot takes, and the size of the disks below."""
+    """A VM's snapshot catalogue, with the bytes used by each snapshot and the disks' total size."""
 
     catalogue: Catalogue
     sizes: Mapping[str, int] = field(default_factory=dict)

@@ -1,4 +1,4 @@
-"""Disk images: looked at without a program, created whole or not at all, never replaced."""
+"""Inspects disk images without qemu-img, and creates them atomically, never overwriting a file."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from kvmha.stack.vms.files.guard import guard
 
 _BLOCK = values.MIB
 _ZEROS = bytes(_BLOCK)
-_ABANDONED = 86_400  # seconds: other nodes' unfinished files are theirs for a day
+_ABANDONED = 86_400  # seconds until another node's unfinished file counts as abandoned
 _PERCENT = re.compile(r"\((\d+)(?:\.\d+)?/100%\)")
 
 OnProgress = Callable[[int], None]  # takes percents
@@ -47,15 +47,15 @@ class Readable:
 
 
 def _ignore_progress(_percent: int) -> None:
-    """Take percents that nobody wants to hear."""
+    """Discard a progress report."""
 
 
 @cached_query
 def inspect(path: str | Path, *, format: str = "") -> Image | None:
     """Return the format and virtual size of the image at ``path``, None if there is none.
 
-    Reads the header only and locks nothing, so that it is safe beside a running VM. With
-    ``format`` raw the content is not asked at all: a guest can write any header to its disk.
+    Reads only the header and locks nothing, so it is safe while a VM runs. With ``format`` raw the
+    content is not read at all: a guest can write any header to its disk.
     """
     try:
         with Path(path).open("rb") as stream:
@@ -82,7 +82,7 @@ def tail(path: str | Path) -> tuple[int, str]:
 
 
 def verify(path: str | Path, checksum: str) -> None:
-    """Raise KvmhaError unless the file has ``checksum``, which says ``sha256:`` or ``sha512:``."""
+    """Raise KvmhaError unless the file matches ``checksum`` (``sha256:...`` or ``sha512:...``)."""
     name, _, expected = checksum.lower().partition(":")
     digest = hashlib.new(name)
     try:
@@ -111,13 +111,13 @@ def create(
     owner: str,
     on_progress: OnProgress = _ignore_progress,
 ) -> bool:
-    """Make the image ``path``, empty or filled from the file ``source``; tell whether it was us.
+    """Create the image ``path``, empty or from ``source``; return False if it already exists.
 
-    ``size`` is in bytes. It is made under a name of ``owner`` (this node) in the same folder,
-    is on disk before it gets its own name, and never takes the place of a file that is there:
-    when another node was faster, that one stays and False is returned. Raises KvmhaError when
-    ``source`` does not exist, refers to other files or is larger than ``size``, or the disk is
-    full; UnsafePath when another user can write it; CommandFailed when qemu-img fails.
+    ``size`` is in bytes. The image is written in the same folder under a temporary name that
+    contains ``owner`` (this node), synced, and renamed. If another node was faster, its file stays.
+    Raises KvmhaError if ``source`` does not exist, refers to other files or is larger than
+    ``size``, or the disk is full; UnsafePath if another user can write it; CommandFailed if
+    qemu-img fails.
     """
     target = Path(path)
     files.make_folder(target.parent)
@@ -149,15 +149,15 @@ def create(
 
 
 def partial_name(name: str, owner: str) -> str:
-    """Return what the image ``name`` is called while ``owner`` makes it."""
+    """Return the temporary name of the image ``name`` while the node ``owner`` creates it."""
     return f".{name}.{owner}.partial"
 
 
 def leftovers(folder: str | Path, *, owner: str, xml: str) -> list[str]:
-    """Return the paths that a killed run left in ``folder``.
+    """Return the temporary files that a killed run has left in ``folder``.
 
-    Unfinished images of ``owner`` are, and those of other nodes, and unfinished writes of the
-    file ``xml``, once nobody touched them for a day.
+    Unfinished images of the node ``owner`` always count. Those of other nodes, and unfinished
+    writes of the file ``xml``, count once they have not been modified for a day.
     """
     paths = []
     names = ((top, name) for top, folders, rest in os.walk(folder) for name in (*folders, *rest))
@@ -174,12 +174,12 @@ def leftovers(folder: str | Path, *, owner: str, xml: str) -> list[str]:
 
 
 def _is_write_of(name: str, xml: str) -> bool:
-    """Tell whether ``name`` is one of ``files.write``'s while it writes ``xml``."""
+    """Return True if ``name`` is a temporary file of ``files.write`` for the file ``xml``."""
     return name.startswith(f".{xml}.") and len(name) == len(xml) + 10
 
 
 def require_fit(source: str, size: int) -> None:
-    """Raise KvmhaError if ``fill_device`` would refuse ``source`` for a device of ``size``."""
+    """Raise KvmhaError unless ``source`` is a usable image that fits into ``size`` bytes."""
     with _opened(source, size):
         pass
 
@@ -194,12 +194,12 @@ def fill_device(
     begin: int = 0,
     on_progress: OnProgress = _ignore_progress,
 ) -> tuple[bytes, bytes]:
-    """Write what the image ``source`` holds to the block device ``path``, past the page cache.
+    """Write the image ``source`` to the block device ``path``, bypassing the page cache.
 
-    ``size`` is the device's, in bytes. What belongs before ``begin``, and at ``end`` and beyond, is
-    returned and not written: by these places a run cut short is known. Raises KvmhaError when
-    ``source`` does not exist, refers to other files or is larger than the device. What the device
-    has beyond the image stays.
+    ``size`` is the device's, in bytes. The data before ``begin`` and from ``end`` on is returned
+    instead of written, because those areas identify an interrupted run. Data on the device beyond
+    the image is kept. Raises KvmhaError if ``source`` does not exist, refers to other files or is
+    larger than the device.
     """
     with _opened(source, size) as whole:
         if whole.image.size > begin:
@@ -255,7 +255,7 @@ def _fill(
 
 @immutable
 class _Source:
-    """An image that is open: whatever gets its name meanwhile, this one is read."""
+    """An open source image. It stays the one that is read, even if its path is replaced."""
 
     name: str
     stream: BinaryIO
@@ -263,13 +263,13 @@ class _Source:
 
     @property
     def path(self) -> str:
-        """The open file itself, for this process and for one that gets the descriptor."""
+        """The ``/dev/fd`` path, valid here and in a child that inherits the descriptor."""
         return f"/dev/fd/{self.stream.fileno()}"
 
 
 @contextmanager
 def _opened(path: str | Path, size: int) -> Iterator[_Source]:
-    """Yield the image ``path``, which stands alone and fits into ``size`` bytes."""
+    """Open the image ``path``; raise KvmhaError unless it is standalone and fits ``size`` bytes."""
     try:
         stream = files.trusted(path)
     except FileNotFoundError:
@@ -318,9 +318,9 @@ def _convert(
     *,
     part: tuple[int, int] | None = None,
 ) -> None:
-    """Have qemu-img copy ``source``, and nothing beside it, to ``target``.
+    """Copy ``source`` to ``target`` with qemu-img, which can read no other file.
 
-    ``part`` is where to begin in it and where to end, in bytes.
+    ``part`` limits the copy to a range of ``source``: its start and end in bytes.
     """
     opened = _options(source)
     if part:
@@ -350,7 +350,7 @@ def convert(
 
 
 def measure(runner: Runner, source: Readable, on_tick: Callable[[], None] = lambda: None) -> int:
-    """Return the most bytes that ``source`` takes as a qcow2 file."""
+    """Return the maximum size in bytes of ``source`` when converted to qcow2."""
     output: list[str] = []
     arguments: list[guard.Argument] = ["measure", "--output=json", "-O", "qcow2", source.options]
 

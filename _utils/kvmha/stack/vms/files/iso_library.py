@@ -1,4 +1,4 @@
-"""The ISO images that a command may insert. Its caller must not get any other file of a host."""
+"""Finds the ISO images that a command may insert, and denies its user all other host files."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _OFFSET, _SIGNATURES = 16 * 2048 + 1, (b"CD001", b"BEA01")
 
 
 def find(spec: ClusterSpec, vm: Vm, name: str) -> str:
-    """Return the path of the image ``name``; raise Refused unless ``vm`` may have it."""
+    """Return the path of the ISO image ``name``; raise Refused unless ``vm`` may use it."""
     folders = [f"{mount}/{_FOLDER}" for mount in mounts(spec, vm)]
     path = Path(folders[0], name)
     if str(path) != vm.cdrom:

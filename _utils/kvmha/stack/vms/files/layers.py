@@ -1,4 +1,4 @@
-"""The files of one disk, its base and overlays, and what ``qemu-img`` does to them."""
+"""Lists, creates and merges the files of one disk: its base image and its snapshot overlays."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from kvmha.stack.vms.files.images import OnProgress
 
 @immutable
 class Layer:
-    """One file: the guest sees ``size`` bytes, and ``used`` bytes of the filesystem are taken."""
+    """A disk's base image or overlay, with its virtual ``size`` and allocated (``used``) bytes."""
 
     path: str
     format: str
@@ -28,7 +28,7 @@ class Layer:
 
 
 def existing(path: str) -> list[str]:
-    """Return the files that exist of the disk that has the file ``path``: base first, top last."""
+    """Return the existing base image and overlays of the disk of ``path``, base first."""
     base = overlays.base_of(path)
     folder, _, name = base.rpartition("/")
     beside = (f"{folder}/{it.name}" for it in Path(base).parent.glob(f"{glob.escape(name)}*"))
@@ -36,13 +36,13 @@ def existing(path: str) -> list[str]:
 
 
 def passed_over(root: Element) -> Iterator[str]:
-    """Yield the overlays that are newer than the files that the domain ``root`` names."""
+    """Yield the overlays that the XML ``root`` skips, because it names an older file."""
     for path in map(overlays.file_of, overlays.disks(root).values()):
         yield from (it for it in existing(path) if overlays.layer_of(it) > overlays.layer_of(path))
 
 
 def chain(runner: Runner, path: str, format: str = overlays.FORMAT) -> list[Layer]:
-    """Return ``path`` and the files that it stands on, down to its base. Safe while a VM runs."""
+    """Return the backing chain from ``path`` down to the disk's base. Safe while a VM runs."""
     layers = []
     for it in chains.walk(path, format):
         image = guard.image(it.path, it.format)
@@ -54,7 +54,7 @@ def chain(runner: Runner, path: str, format: str = overlays.FORMAT) -> list[Laye
 
 
 def create(runner: Runner, path: str, below: Layer, size: int = 0) -> None:
-    """Make the empty overlay ``path`` on the file beside it that has the name of ``below``."""
+    """Create the empty overlay ``path``, backed by the file of ``below``'s name in its folder."""
     files.opened(path, "create").close()
     options = ["-q", "-f", overlays.FORMAT, *_backing(below)]
     guard.run(runner, "create", *options, Path(path), str(size or below.size))
@@ -64,7 +64,10 @@ def create(runner: Runner, path: str, below: Layer, size: int = 0) -> None:
 
 
 def drop_bitmaps(runner: Runner, layers: Sequence[Layer]) -> None:
-    """Make the next backup a full one. From the top: a bitmap counts while the top has it."""
+    """Remove all dirty bitmaps from ``layers``, so that the next backup is a full one.
+
+    It starts at the top, because a bitmap counts as valid as long as the top file has it.
+    """
     for layer in layers:
         for name in layer.bitmaps:
             guard.run(runner, "bitmap", "--remove", guard.image(layer.path, layer.format), name)
@@ -77,9 +80,9 @@ def merge(
     on_percent: OnProgress,
     places: Sequence[str],
 ) -> None:
-    """Write ``layers[index]`` into the next file, and put the one above it there. No VM may run.
+    """Commit ``layers[index]`` into its backing file, and rebase the overlay above it onto that.
 
-    A base may have backing files in ``places``.
+    No VM may be using the disk. ``places`` are the permitted locations of the base's backing files.
     """
     image = chains.image(layers[index].path, overlays.FORMAT, places)
     drop_bitmaps(runner, layers)
@@ -98,5 +101,5 @@ def merge(
 
 
 def _backing(below: Layer) -> list[str]:
-    """The name is relative, so that the files can move together."""
+    """Return qemu-img's backing file options, with a relative name so the files can move."""
     return ["-u", "-F", below.format, "-b", Path(below.path).name]

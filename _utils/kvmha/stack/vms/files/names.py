@@ -1,4 +1,4 @@
-"""The record of a VM's last rename, and whether the pillar agrees with it. See ADR 92."""
+"""Reads the record of a VM's last rename, and checks the pillar against it. See ADR 92."""
 
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ HOW_TO = "docs/how-to/rename-vm.md"
 
 @immutable
 class Rename:
-    """``.rename.json``: the VM ``old`` becomes ``new``, and then ``starts`` unless it was stopped.
+    """The record of a VM's rename from ``old`` to ``new``, stored in ``.rename.json``.
 
-    It has a folder on each of ``mounts``; the first one holds its XML and this record.
+    ``starts`` is True if the VM is to be started afterwards. The VM has a folder on each of
+    ``mounts``; the first one holds its XML and this record.
     """
 
     old: str
@@ -32,15 +33,15 @@ class Rename:
 
 
 def read(folder: str | Path) -> Rename | None:
-    """Return the record in ``folder``, if any; raise KvmhaError if it is damaged."""
+    """Return the rename record in ``folder``, or None; raise KvmhaError if it is damaged."""
     path = f"{folder}/{RECORD}"
-    if not os.path.lexists(path):  # cheaper than a read, and each plan asks this of each VM
+    if not os.path.lexists(path):  # cheaper than a read, and each plan checks each VM
         return None
     return records.parse(Rename, files.read(path), path, hint=f"see {HOW_TO}#after-a-failure")
 
 
 def command(vm: str) -> str:
-    """Return what to type to give a VM the name ``vm``."""
+    """Return the ``salt-run`` command line that renames a VM to ``vm``."""
     return f"salt-run kvmha.rename_vm {vm} confirm={vm}"
 
 

@@ -1,4 +1,7 @@
-"""VMs that are in the pillar before their adoption. A deployment would give them other disks."""
+"""Detects existing VMs that are in the pillar but have not been adopted yet.
+
+A deployment would create them again, with other disks.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ RECORD = ".adopting.json"  # in the VM's folder, while its files may be incomple
 
 
 def problems(spec: ClusterSpec) -> Iterator[str]:
-    """Yield each new VM of the pillar that this host's libvirt defines with other disks."""
+    """Yield a message for each new VM of the pillar that libvirt defines here with other disks."""
     defined = {path.stem for path in DEFINITIONS.glob("*.xml")}
     for vm in (vm for vm in spec.vms if vm.name in defined):
         if refusal := _of_definition(spec, vm):
@@ -28,7 +31,7 @@ def problems(spec: ClusterSpec) -> Iterator[str]:
 
 
 def refuse(spec: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused instead of creating ``vm``, if it exists already or is half copied."""
+    """Raise Refused if libvirt defines ``vm`` with other disks, or its adoption was interrupted."""
     if Path(spec.folder_of(vm), RECORD).exists():
         raise _refusal(vm, f"the adoption of {vm.name} was interrupted during its copy")
     if refusal := _of_definition(spec, vm):

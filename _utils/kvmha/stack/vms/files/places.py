@@ -1,6 +1,6 @@
-"""Which file each disk of a VM is now, and in which format. See ADR 73.
+"""Finds the current file and format of each disk of a VM. See ADR 73.
 
-The domain XML tells the format. A header never does, because a guest can write any to a raw disk.
+The format comes from the domain XML, never from a header: a guest can write any to a raw disk.
 """
 
 from __future__ import annotations
@@ -35,7 +35,10 @@ _GUIDE = "see docs/how-to/vm-disks.md#convert-a-disk"
 
 @immutable
 class Copy:
-    """The pillar's ``disk`` is ``stored`` in the XML, and has to become ``new`` in ``format``."""
+    """A pending move or conversion of a disk file, to the path ``new`` in ``format``.
+
+    ``disk`` is its entry in the pillar, and ``stored`` its element in the stored domain XML.
+    """
 
     disk: Disk
     stored: Element
@@ -44,7 +47,7 @@ class Copy:
 
     @property
     def old(self) -> str:
-        """The file that it is now; with snapshots, their base."""
+        """The disk's current file; with snapshots, the base image."""
         return _base(self.stored)
 
     @property
@@ -55,13 +58,16 @@ class Copy:
 
 @cached_query
 def as_placed(spec: ClusterSpec, vm: Vm) -> Vm:
-    """Return ``vm`` with its disks as they are now, so that nobody makes new ones for them."""
+    """Return ``vm`` with the current file and format of each disk, in place of the pillar's.
+
+    This keeps a deployment from creating a new file for a disk that has yet to be moved.
+    """
     pairs = _pairs(spec, vm, _root(spec, vm))
     return replace(vm, disks=tuple(_placed(spec, vm, disk, stored) for disk, stored in pairs))
 
 
 def copies(spec: ClusterSpec, vm: Vm) -> Iterator[Copy]:
-    """Yield the disks of ``vm`` that are not yet the files that the pillar names."""
+    """Yield a pending move or conversion for each disk that is not yet at the pillar's path."""
     try:
         root = _root(spec, vm)
     except KvmhaError:  # the VM's own plan reports it, and holds up no other VM
@@ -108,7 +114,10 @@ def refuse_stranded_cd(spec: ClusterSpec, vm: Vm) -> None:
 
 
 def _refuse_replacing(spec: ClusterSpec, vm: Vm, new: Disk, root: Element | None) -> None:
-    """A new qcow2 file in place of a raw one is more likely a conversion with a wrong name."""
+    """Raise Refused if the empty qcow2 disk ``new`` would take the place of an existing raw one.
+
+    That is more likely meant as a conversion, with a wrong file name.
+    """
     if root is None or new.format != "qcow2":
         return
     target = identified(spec, vm, root).disks[vm.disks.index(new)].target
@@ -139,7 +148,10 @@ def _root(spec: ClusterSpec, vm: Vm) -> Element | None:
 
 @derived
 def _pairs(spec: ClusterSpec, vm: Vm, root: Element | None) -> list[tuple[Disk, Element | None]]:
-    """Return each disk with its element, whose file may have another filesystem or suffix."""
+    """Pair each disk of the pillar with its XML element, or None.
+
+    The element's file may be on another filesystem, or have another suffix.
+    """
     named = [] if root is None else select(root, "devices/disk[source/@file]")
     free = {_base(stored): stored for stored in named}
     found = {disk: free.pop(path_of(spec, vm, disk), None) for disk in vm.disks}
@@ -168,12 +180,18 @@ def _placed(spec: ClusterSpec, vm: Vm, disk: Disk, stored: Element | None) -> Di
 
 
 def _format(disk: Disk, stored: Element) -> str:
-    """Below an overlay, the XML does not tell it, and nothing is opened by it."""
+    """Return the disk's format from the XML; with snapshots, the pillar's or else raw.
+
+    The XML does not give the format below an overlay, and that value is never used to open a file.
+    """
     return (disk.format or "raw") if _has_snapshots(stored) else overlays.format_of(stored)
 
 
 def _awaits_copy(spec: ClusterSpec, vm: Vm, disk: Disk, stored: Element) -> bool:
-    """Not if somebody has moved the file by hand."""
+    """Return True if the disk must still be copied to the pillar's path.
+
+    That is not so if somebody has moved the file by hand.
+    """
     old, new, record = _base(stored), path_of(spec, vm, disk), f"{spec.folder_of(vm)}/{MOVING}"
     return old != new and (Path(old).exists() or not Path(new).exists() or Path(record).exists())
 

@@ -1,10 +1,11 @@
-"""Jobs tell the guest check when they freeze or pause a guest, so that it is not taken for hung.
+"""Records when a job freezes or pauses a guest, so the guest check does not take it for hung.
 
-A file has the host's uptime at which the stall ends at the latest. Nobody has to remove it, so a
-job that is killed excuses the guest for LONGEST_SECONDS only. See ADR 63.
+A file holds the host's uptime at which the stall ends at the latest. Nobody has to remove it, so
+after a killed job, failed checks are ignored for LONGEST_SECONDS only. See ADR 63.
 
-A job that needs the guest paused also holds it, or the resource agent would resume one that an I/O
-error had paused before: libvirt keeps only the first reason. A hold outlasts a killed job.
+A job that needs the guest to stay paused also puts a hold on it. Otherwise the resource agent would
+resume a guest that an I/O error had paused before: libvirt keeps only the first reason. A hold
+outlasts a killed job.
 """
 
 from __future__ import annotations
@@ -24,14 +25,17 @@ LONGEST_SECONDS = 300
 
 @contextmanager
 def stalling(vm: str) -> Iterator[None]:
-    """Excuse the guest of ``vm`` during the block. After an error, it may still be stalled."""
+    """Have failed guest checks of ``vm`` ignored during the block, in which a job stalls it.
+
+    After an error they stay ignored for a while, because the guest may still be stalled.
+    """
     begin(vm)
     yield
     end(vm)
 
 
 def begin(vm: str) -> None:
-    """Excuse the guest of ``vm`` until ``end``."""
+    """Have failed guest checks of ``vm`` ignored until ``end``, at most for LONGEST_SECONDS."""
     _ends_in(vm, LONGEST_SECONDS)
 
 
@@ -47,14 +51,17 @@ def hold(vm: str) -> None:
 
 
 def release(vm: str) -> None:
-    """End the hold on ``vm``, if there is one."""
+    """Allow the resource agent to resume ``vm`` again, after ``hold``."""
     with no_new_hold(vm):
         files.resize(_hold(vm), 0)
 
 
 @contextmanager
 def no_new_hold(vm: str) -> Iterator[IO[bytes]]:
-    """Lock the file of the hold, as the resource agent does while it resumes ``vm``."""
+    """Lock the file that marks ``vm`` as held paused, so that no job can set or clear it.
+
+    The resource agent takes the same lock while it resumes ``vm``.
+    """
     files.make_folder(FOLDER)
     with files.opened(_hold(vm), "append") as stream:
         fcntl.flock(stream, fcntl.LOCK_EX)

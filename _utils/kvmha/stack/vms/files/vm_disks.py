@@ -1,9 +1,9 @@
-"""A VM's volumes, devices and seed on this node, and the record of what was done.
+"""Fills a VM's volumes and devices, writes its cloud-init seed, and records the progress.
 
 The record, ``disks.json`` beside the domain XML, is written before the first byte and after the
-last. A disk that a killed run left half-written is known by a mark that stands both there and on
-the device itself: a name may lead to another disk by then. The first MiB is written at the very
-end: while the disk begins with zeros, nobody else has used it.
+last. A disk that a killed run left half-written is recognised by a mark that is both in the record
+and on the device, because its path may lead to another disk by then. The first MiB is written last:
+as long as the disk begins with zeros, nobody else has used it.
 """
 
 from __future__ import annotations
@@ -39,10 +39,10 @@ _EPOCH = "315532800"  # 1980: a medium is the same, whenever it is written
 def observe(
     runner: Runner, spec: ClusterSpec, vm: Vm, texts: Mapping[str, str]
 ) -> domain_disks.ObservedDisks:
-    """Return what there is of ``vm`` beside its image files. Changes nothing.
+    """Return the state of the volumes, devices, seed and installation of ``vm``. Only reads.
 
-    ``texts`` are the files of its seed, fetched. The filesystem of ``vm`` has to be mounted.
-    Raises Refused where a disk is not its own: see ``disk_owners``.
+    ``texts`` are the fetched files of its seed. The filesystem of ``vm`` must be mounted. Raises
+    Refused if a disk belongs to something else: see ``owners.refuse``.
     """
     owners.refuse(spec, vm)
     record = _read_record(spec, vm)
@@ -73,9 +73,10 @@ def make_block(
 ) -> None:
     """Fill the volume or device ``disk`` from the file ``source``, or leave it empty.
 
-    To be called within ``alone``. Nothing is done when the record says that it was done. Looks
-    again at what it carries: it may not have been active when the plan was made. Raises Refused
-    for content that nobody gave up, unless the device itself shows that it is half of ours.
+    Call it within ``alone``. Does nothing if the disk is recorded as finished. Probes the device
+    for data again, because it may not have been active when the plan was made. Raises Refused for
+    data that the user has not consented to overwrite, unless the device itself shows that it is
+    from an interrupted run of kvmha.
     """
     if disk.existing or _entry(spec, vm, disk).get("state") == domain_disks.FINISHED:
         return
@@ -112,7 +113,10 @@ def make_block(
 def _fill(
     runner: Runner, path: str, source: str, on_progress: images.OnProgress
 ) -> tuple[bytes, bytes]:
-    """Write the image ``source``; return its beginning, and what belongs in place of the mark."""
+    """Write the image ``source`` to ``path``; return the two parts that must be written last.
+
+    These are its first MiB, and the page that replaces kvmha's mark.
+    """
     size, end = disk_io.size(path), blockdev.note_offset(path)
     head = rest = b""
     if source:
@@ -131,7 +135,7 @@ def note_format(spec: ClusterSpec, vm: Vm, path: str, format: str) -> None:
 
 
 def made_as(spec: ClusterSpec, vm: Vm, path: str) -> str:
-    """Return the recorded format of the file ``path``; raw without one."""
+    """Return the format in which kvmha created the file ``path``; raw if none is recorded."""
     return _read_record(spec, vm).disks.get(path, {}).get("format", "raw")
 
 
@@ -142,7 +146,7 @@ def written_seed(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def write_seed(runner: Runner, spec: ClusterSpec, vm: Vm, texts: Mapping[str, str]) -> None:
-    """Make the seed of ``vm`` hold ``texts``, or take it away when there are none."""
+    """Write the cloud-init seed of ``vm`` with the files ``texts``; delete it if there are none."""
     path = Path(domain_disks.seed_path(spec, vm))
     if texts:
         write_medium(runner, path, "cidata", texts)
@@ -200,18 +204,18 @@ def _observe_block(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk) -> dom
 
 
 def _loss(runner: Runner, path: str, state: str, entry: Mapping[str, str]) -> consent.Loss:
-    """Return what is lost when ``path`` is written; ``state`` is what ``_state`` returned."""
+    """Return the data that writing to ``path`` would destroy. ``state`` comes from ``_state``."""
     if state == domain_disks.STARTED:
         return consent.left_by(consent.Note(entry["mark"], entry["gave_up"]))
     return consent.Loss(blockdev.probe(runner, path), partial(blockdev.stamp, path))
 
 
 def _state(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk, path: str) -> str:
-    """Return how far a run got with ``disk``, empty where ``path`` is not as that run left it.
+    """Return how far ``disk`` has been written; empty if ``path`` does not match the record.
 
     The record alone proves nothing: the SAN may have given the name to another disk since, or
-    somebody have restored a backup there. Raises KvmhaError for another disk in place of one that
-    was finished.
+    somebody may have restored a backup there. Raises KvmhaError if a finished disk has been
+    replaced by another.
     """
     entry = _entry(spec, vm, disk)
     state = str(entry.get("state", ""))
@@ -238,7 +242,7 @@ def _state(runner: Runner, spec: ClusterSpec, vm: Vm, disk: Disk, path: str) -> 
 
 
 def _entry(spec: ClusterSpec, vm: Vm, disk: Disk) -> dict[str, Any]:
-    """Return what the record says of ``disk``."""
+    """Return the entry of ``disk`` in ``disks.json``."""
     return dict(_read_record(spec, vm).disks.get(disk.place, {}))
 
 

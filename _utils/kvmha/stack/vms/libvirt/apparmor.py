@@ -14,11 +14,12 @@ PROFILES = Path("/etc/apparmor.d/libvirt")
 
 @contextmanager
 def writing(runner: Runner, uuid: str, paths: Sequence[str]) -> Iterator[None]:
-    """Let the domain ``uuid`` write the lower files ``paths``, and keep its network, if confined.
+    """Adjust the domain's AppArmor profile so the block may write the backing files ``paths``.
 
-    To keep the audit log quiet, the profile denies writing each lower file, which overrides the
-    permission that libvirt adds for a commit or a bitmap's removal. Afterwards, libvirt may write
-    the profile anew, without its own rules for the domain's macvtap devices.
+    To keep the audit log quiet, the profile denies writes to each backing file. That overrides the
+    permission that libvirt adds for a commit or a bitmap's removal, so those rules are removed.
+    libvirt may then rewrite the profile without its rules for the domain's macvtap devices, so
+    these are restored afterwards. Does nothing if the domain ``uuid`` has no profile.
     """
     rules = PROFILES / f"libvirt-{uuid}.files"
     denials = {f'deny "{Path(path).resolve()}" w,' for path in paths}

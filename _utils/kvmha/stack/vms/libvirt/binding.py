@@ -1,8 +1,8 @@
 """The backend of ``client`` that uses libvirt's Python binding.
 
-The binding is a C extension, built for one Python: it is imported when it is first asked for,
-and may not be there. A call that a stuck daemon does not answer cannot be broken off, so each
-is made in a thread of its own and given up after a minute, as a program would be.
+The binding is a C extension, built for one Python: it is imported at first use, and may be missing.
+A call to a hung daemon cannot be interrupted, so each call runs in its own thread and is abandoned
+after a minute, as a program would be.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 class Binding:
-    """Makes all calls over one connection, which the first call opens."""
+    """Calls libvirt through its Python binding, over one connection that the first call opens."""
 
     def __init__(self, uri: str) -> None:
         self._uri = uri
@@ -28,7 +28,7 @@ class Binding:
 
     @staticmethod
     def is_here() -> bool:
-        """Tell whether this Python can import the binding."""
+        """Return True if this Python can import libvirt's binding."""
         try:
             importlib.import_module("libvirt")
         except ImportError:  # absent, or built for another Python
@@ -60,7 +60,7 @@ class Binding:
         if isinstance(error, library.libvirtError):
             message = error.get_error_message() or str(error)
             if error.get_error_code() == library.VIR_ERR_NO_DOMAIN:
-                message = f"failed to get domain '{command[1]}'"  # drivers have words of their own
+                message = f"failed to get domain '{command[1]}'"  # the wording differs by driver
             raise failed(self._uri, command, message) from None
         if error is not None:
             raise error

@@ -17,21 +17,21 @@ from kvmha.stack.vms.libvirt import format_virsh
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.format_virsh import Block
 
-OnBytes = Callable[[int, int], None]  # takes how many are done, and of how many
+OnBytes = Callable[[int, int], None]  # takes the bytes done and the total
 _LONGEST_PAUSE = 2.0  # seconds between polls
 # An older QEMU copies nothing in this mode while any write of the guest is in flight: d69a879bdf.
 _SYNCHRONOUS_SINCE = (7, 2)
 
 
 class Blocks(Libvirt):
-    """A ``target`` is the name of a disk in its domain, such as ``vda``."""
+    """libvirt's block operations on running domains. A ``target`` is a disk, such as ``vda``."""
 
     def listed(self) -> dict[str, list[Block]]:
         """Return the disks of each active domain."""
         return format_virsh.blocks(self.run("domstats", "--list-active", "--block", "--raw"))
 
     def resize(self, name: str, target: str, size: int) -> None:
-        """Give a disk ``size`` bytes, and tell the guest. A smaller size cuts its end off."""
+        """Resize a disk to ``size`` bytes, and notify the guest. A smaller size truncates it."""
         with stalls.stalling(name):
             self.run("blockresize", name, target, f"{size}B")
 
@@ -40,8 +40,8 @@ class Blocks(Libvirt):
     ) -> None:
         """Copy a disk to the new file ``path``; QEMU keeps that up to date until ``end_mirror``.
 
-        Without ``format``, the copy has that of the disk.
-        If ``path`` is an overlay, it must exist, on copies of the files below; it gets the top one.
+        Without ``format``, the copy has the format of the disk. If ``path`` is an overlay, only the
+        top file is copied: ``path`` must then exist, backed by copies of the lower files.
         """
         shallow = ["--shallow", "--reuse-external", "--format", overlays.FORMAT]
         options = shallow if overlays.layer_of(path) else ["--format", format] if format else []
@@ -62,7 +62,7 @@ class Blocks(Libvirt):
             raise KvmhaError(f"copying disk {target} of {name} ended early", hint=hint)
 
     def wait(self, name: str, target: str, on_bytes: OnBytes) -> bool:
-        """Return True when a disk's block job is ready to pivot; False if it or the guest is gone.
+        """Wait until a disk's block job is ready to pivot; False if it or the guest is gone.
 
         There is no time limit: ``on_bytes`` is called at each poll, and aborts the job by raising.
         A failed poll counts as one without progress.
@@ -84,13 +84,13 @@ class Blocks(Libvirt):
             pause(min(0.1 + (time.monotonic() - began) / 20, _LONGEST_PAUSE))
 
     def progress(self, name: str, target: str) -> tuple[int, int] | None:
-        """Return how many bytes a disk's block job has done, and of how many; None without one."""
+        """Return the bytes done and the total of a disk's block job; None if there is no job."""
         job = self._if_running("blockjob", name, target, "--raw")
         found = re.search(r"cur=(\d+)\s+end=(\d+)", job)
         return (int(found[1]), int(found[2])) if found else None
 
     def pivot(self, name: str, *targets: str) -> None:
-        """Pause the guest, and have it use the copies. Old and new are equal until ``resume``."""
+        """Pause the guest and pivot to the copies, which equal the originals until ``resume``."""
         stalls.begin(name)
         stalls.hold(name)
         self.run("suspend", name)
@@ -98,7 +98,7 @@ class Blocks(Libvirt):
             self.run("blockjob", name, target, "--pivot")
 
     def end_mirror(self, name: str, target: str) -> domain.Element | None:
-        """Give up a copy that is under way, if any; return the domain, unless it has gone."""
+        """Abort the disk's block copy, if any; return the live XML, None if the domain is off."""
         text, mirror = self._if_running("dumpxml", name), "//disk[target/@dev=$dev]/mirror"
         if text and domain.parse(text).xpath(mirror, dev=target):
             self._if_running("blockjob", name, target, "--abort")
@@ -119,19 +119,22 @@ class Blocks(Libvirt):
         return bool(root.xpath(f"//disk[target/@dev=$dev]/mirror{condition}", dev=target))
 
     def resume(self, name: str) -> None:
-        """Let a paused guest go on."""
+        """Resume the guest if it is paused, and end the hold that ``pivot`` has put on it."""
         stalls.release(name)
         if self.is_paused(name):
             self.run("resume", name)
             stalls.end(name)
 
     def is_paused(self, name: str) -> bool:
-        """Tell whether the guest is paused."""
+        """Return True if the guest is paused."""
         return self._if_running("domstate", name).strip() == "paused"
 
 
 def _only_gains(on_bytes: OnBytes) -> OnBytes:
-    """Report a position only if less is left than ever: QEMU also counts recopied bytes."""
+    """Wrap a progress callback so that it advances only when fewer bytes remain than ever.
+
+    QEMU also counts recopied bytes as done.
+    """
     best = (0, 0)
 
     def report(done: int, total: int) -> None:

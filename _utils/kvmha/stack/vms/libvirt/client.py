@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 SYSTEM = "qemu:///system"
 PROOF = "proof@"  # begins the name of the domain that boots a backup, and of no VM
 BINDING, VIRSH = "binding", "virsh"
-# virDomainState of include/libvirt/libvirt-domain.h, in the words of virsh
+# virDomainState of include/libvirt/libvirt-domain.h, as virsh names them
 STATES = {
     0: "no state", 1: "running", 2: "idle", 3: "paused", 4: "in shutdown", 5: "shut off",
     6: "crashed", 7: "pmsuspended",
@@ -75,20 +75,20 @@ class Domain:
 
     @property
     def active(self) -> bool:
-        """Whether it has a process, even a paused one."""
+        """Whether the domain has a QEMU process, even a paused one."""
         return self.state in _ACTIVE
 
 
 @immutable
 class Standing:
-    """Whether a domain, network or pool is active, and started with libvirt."""
+    """The state of a domain, network or pool: whether it is active, and has autostart set."""
 
     active: bool
     autostart: bool
 
 
 def domains_of(stats: Mapping[str, Mapping[str, int]]) -> dict[str, Domain]:
-    """Return the domains of libvirt's statistics."""
+    """Convert ``domstats`` results to Domain objects, without the domains of restore tests."""
     return {
         name: Domain(
             name,
@@ -150,7 +150,10 @@ class Libvirt:
         return self._runner.run([PROGRAM, "--version"]).stdout.strip()
 
     def usage_error(self, *arguments: str) -> str:
-        """Return virsh's objection to a command, without running it; empty if virsh is missing."""
+        """Return virsh's syntax error for a command, without running it.
+
+        The result is empty if the command is valid, or virsh is missing.
+        """
         done = self._runner.attempt([PROGRAM, *arguments, "--help"], env=_NO_LIBVIRT)
         return done.output.partition("\n")[0] if done and done.returncode else ""
 
@@ -159,7 +162,7 @@ class Libvirt:
         return self._virsh.run(*arguments, xml=xml, timeout=timeout)
 
     def run_batch(self, commands: Sequence[Sequence[str]], *, timeout: float) -> list[str]:
-        """Return the output of each command, with one program; raise if any prints an error."""
+        """Run ``commands`` in one virsh and return each output; raise if any prints an error."""
         script = f"; echo {_MARK}; ".join(map(shlex.join, commands))
         done = self._runner.run(command_line(self._uri, [script]), timeout=timeout, hint=HINT)
         outputs = done.stdout.split(_MARK)
@@ -184,10 +187,10 @@ class Libvirt:
     # -- queries ---------------------------------------------------------------------------------
 
     def domains(self, *, traffic: bool = False) -> dict[str, Domain]:
-        """Return every domain but proofs by name, with one call or program; safe at any time.
+        """Return all domains by name, except those of restore tests. Safe at any time.
 
-        It does not wait for a domain that libvirt is busy with, such as one that starts.
-        Nor does it ask for CPU times, for which libvirt waits as long as any QEMU hangs.
+        It takes one call, and does not wait for a domain that libvirt is busy with, such as one
+        that starts. Nor does it query CPU times, for which libvirt waits as long as any QEMU hangs.
         """
         groups = _STATE_AND_TRAFFIC if traffic else _STATE
         options = ["--interface"] if traffic else []
@@ -197,7 +200,7 @@ class Libvirt:
             return {domain.name(): numbers for domain, numbers in stats}
 
         command = ("domstats", "--state", *options, "--nowait", "--raw")
-        return domains_of(self._ask(command, ask, format_virsh.domstats))
+        return domains_of(self._call(command, ask, format_virsh.domstats))
 
     def is_active(self, name: str) -> bool:
         """Return True if the domain ``name`` has a process, even a paused one."""
@@ -209,7 +212,7 @@ class Libvirt:
         return self.domains()
 
     def standing(self, kind: str) -> dict[str, Standing]:
-        """Return every object of a kind by name, with one program."""
+        """Return the state of every domain, network or pool by name, with one call of virsh."""
         verb = f"{_PREFIX[kind]}list"
 
         def ask(connection: Any) -> dict[str, Standing]:
@@ -227,23 +230,23 @@ class Libvirt:
         return {name: Standing(name in active, name in autostart) for name in there}
 
     def active(self, kind: str) -> set[str]:
-        """Return the names of active objects of a kind; none where the daemon does not answer."""
+        """Return the names of the active objects of ``kind``; empty if the query fails."""
         try:
             return {name for name, standing in self.standing(kind).items() if standing.active}
         except CommandFailed:
             return set()
 
     def xml(self, name: str, kind: str = "domain", *, inactive: bool = False) -> str:
-        """Return the XML of ``name`` as libvirt has it, without secrets.
+        """Return libvirt's XML of the domain, network or pool ``name``, without secrets.
 
-        With ``inactive`` as it will be when it starts next.
+        With ``inactive``, return the definition that applies at its next start.
         """
         flags, more = (_INACTIVE[kind], ["--inactive"]) if inactive else (0, [])
         command = (f"{_PREFIX[kind]}dumpxml", name, *more)
-        return self._ask(command, _on(kind, name, lambda it: str(it.XMLDesc(flags))), str)
+        return self._call(command, _on(kind, name, lambda it: str(it.XMLDesc(flags))), str)
 
     def xmls(self, names: Sequence[str]) -> dict[str, str]:
-        """Return the ``xml`` of several domains, with one program.
+        """Return the XML of several domains by name, with one call of virsh.
 
         virsh goes on after a failed command. That one is repeated alone, to raise its error.
         """
@@ -258,28 +261,28 @@ class Libvirt:
         """Return name -> path of the volumes of an active pool, after a refresh."""
         self._act("pool", pool, "refresh", lambda it: it.refresh(0))
         paths = _on("pool", pool, lambda it: {v.name(): v.path() for v in it.listAllVolumes()})
-        return self._ask(("vol-list", pool), paths, format_virsh.volumes)
+        return self._call(("vol-list", pool), paths, format_virsh.volumes)
 
     def volume_xml(self, pool: str, name: str) -> str:
         """Return the XML of a volume."""
         xml = _on("pool", pool, lambda it: str(it.storageVolLookupByName(name).XMLDesc(0)))
-        return self._ask(("vol-dumpxml", "--pool", pool, name), xml, str)
+        return self._call(("vol-dumpxml", "--pool", pool, name), xml, str)
 
     def cpu_models(self, arch: str) -> list[str]:
         """Return the CPU models that libvirt has a name for."""
-        return self._ask(("cpu-models", arch), lambda it: it.getCPUModelNames(arch), str.split)
+        return self._call(("cpu-models", arch), lambda it: it.getCPUModelNames(arch), str.split)
 
     @cached_query
     def qemu_devices(self, arch: str) -> tuple[str, set[str]]:
         """Return the path of the default QEMU for ``arch``, and its names for devices."""
-        text = self._ask(("capabilities",), lambda it: str(it.getCapabilities()), str)
+        text = self._call(("capabilities",), lambda it: str(it.getCapabilities()), str)
         root = xml_text.parse(text, "the output of virsh capabilities")
         qemu = str(root.xpath("string(guest/arch[@name=$arch]/emulator)", arch=arch))
         listed = self._runner.run([qemu, "-device", "help"], timeout=10).stdout if qemu else ""
         return qemu, set(re.findall(r'(?:name|alias) "([^"]+)"', listed))
 
     def conversion_errors(self, xmls: Sequence[str]) -> list[str]:
-        """Return the error of ``domxml-to-native`` for each domain, with one program.
+        """Run ``domxml-to-native`` on each XML in one virsh; return each error, empty if none.
 
         Only a timeout is raised. The conversion has side effects: use ``dry_run``.
         """
@@ -295,7 +298,7 @@ class Libvirt:
 
     def _convert(self, xml: str) -> str:
         try:
-            self._ask(
+            self._call(
                 (_CONVERT, _ARGV, _STDIN), lambda it: it.domainXMLToNative(_ARGV, xml), str, xml
             )
         except CommandFailed as error:
@@ -321,16 +324,16 @@ class Libvirt:
     def define(self, xml: str, kind: str = "domain") -> None:
         """Define a persistent object, or replace the definition of the one with that name."""
         command = (f"{_PREFIX[kind]}define", _STDIN)
-        self._ask(command, lambda connection: getattr(connection, _DEFINE[kind])(xml), str, xml)
+        self._call(command, lambda connection: getattr(connection, _DEFINE[kind])(xml), str, xml)
 
     def undefine(self, name: str, kind: str = "domain") -> None:
-        """Make libvirt forget an object; an active domain goes on without a definition."""
+        """Undefine a domain, network or pool. An active domain keeps running, as transient."""
         self._act(kind, name, "undefine", lambda it: it.undefine())
 
     def set_autostart(self, name: str, on: bool, kind: str = "domain") -> None:
-        """Have libvirt start an object on its own when it starts itself, or not."""
+        """Turn autostart on or off for a domain, network or pool."""
         command = (f"{_PREFIX[kind]}autostart", *([] if on else ["--disable"]), name)
-        self._ask(command, _on(kind, name, lambda it: it.setAutostart(int(on))), str)
+        self._call(command, _on(kind, name, lambda it: it.setAutostart(int(on))), str)
 
     def build_pool(self, name: str) -> None:
         """Create the storage of a pool, such as its folder; never overwrites."""
@@ -339,25 +342,25 @@ class Libvirt:
     def create_volume(self, pool: str, xml: str) -> None:
         """Make a volume in an active pool."""
         create = _on("pool", pool, lambda it: it.createXML(xml, 0))
-        self._ask(("vol-create", pool, _STDIN), create, str, xml)
+        self._call(("vol-create", pool, _STDIN), create, str, xml)
 
     def delete_volume(self, pool: str, name: str) -> None:
         """Delete a volume with its data."""
         delete = _on("pool", pool, lambda it: it.storageVolLookupByName(name).delete(0))
-        self._ask(("vol-delete", "--pool", pool, name), delete, str)
+        self._call(("vol-delete", "--pool", pool, name), delete, str)
 
     # -- running ---------------------------------------------------------------------------------
 
     def create(self, xml: str) -> None:
-        """Start a domain that libvirt forgets when it ends."""
-        self._ask(("create", _STDIN), lambda connection: connection.createXML(xml, 0), str, xml)
+        """Start a transient domain from ``xml``."""
+        self._call(("create", _STDIN), lambda connection: connection.createXML(xml, 0), str, xml)
 
     def start(self, name: str, kind: str = "domain") -> None:
-        """Start a defined object."""
+        """Start a defined domain, network or pool."""
         self._act(kind, name, "start", lambda it: it.create())
 
     def destroy(self, name: str, kind: str = "domain") -> None:
-        """Stop an object at once: of a domain, pull the plug."""
+        """Stop a domain, network or pool at once. For a domain, that is a hard power-off."""
         self._act(kind, name, "destroy", lambda it: it.destroy())
 
     def change(self, name: str, verb: str, *arguments: str, xml: str = "") -> None:
@@ -378,12 +381,12 @@ class Libvirt:
             arguments = ("--uri", NAMESPACE, "--key", "kvmha", "--set", xml)
         force = ["--force"] if verb == "update-device" else []
         command = (verb, name, *(arguments or [_STDIN]), "--live", *force)
-        self._ask(command, _on("domain", name, calls[verb]), str, None if arguments else xml)
+        self._call(command, _on("domain", name, calls[verb]), str, None if arguments else xml)
 
     def _act(self, kind: str, name: str, verb: str, call: Callable[[Any], object]) -> None:
-        self._ask((f"{_PREFIX[kind]}{verb}", name), _on(kind, name, call), str)
+        self._call((f"{_PREFIX[kind]}{verb}", name), _on(kind, name, call), str)
 
-    def _ask(
+    def _call(
         self,
         command: tuple[str, ...],
         call: Callable[[Any], T],

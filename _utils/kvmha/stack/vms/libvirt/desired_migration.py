@@ -34,7 +34,7 @@ class Identity:
     speeds: tuple[int, ...] = ()
 
     def describe(self) -> str:
-        """Return it for a plan, with fingerprints."""
+        """Return the keys' fingerprints and the link speeds as one line for a plan."""
         parts = [format_openssh.fingerprint(key) for key in (self.key, *self.host_keys) if key]
         if self.certificate:
             parts.append(f"certificate {format_x509.fingerprint(self.certificate)}")
@@ -45,7 +45,10 @@ class Identity:
 
 @immutable
 class TlsTrust:
-    """A node's certificate and those that it accepts, by fingerprint, and where it uses them."""
+    """A node's TLS setup for migrations: its own certificate, and those that it accepts.
+
+    Both are given as fingerprints. ``targets`` are the nodes to which it migrates with TLS.
+    """
 
     own: str = ""
     accepted: tuple[str, ...] = ()
@@ -68,9 +71,9 @@ class Observed:
 
 @immutable
 class DesiredTrust:
-    """The lines of our block in each file; none of them where nothing moves by ssh.
+    """The desired lines of kvmha's block in each SSH file; empty if no VM migrates over SSH.
 
-    With ``keeps``, the pillar has no keys at all, and the node keeps those that it trusts.
+    ``keeps`` is True if the pillar has no keys at all; the node then keeps those that it trusts.
     """
 
     key: bool = False
@@ -82,15 +85,15 @@ class DesiredTrust:
 
 
 def is_needed(spec: ClusterSpec) -> bool:
-    """Tell whether VMs move by ssh."""
+    """Return True if VMs migrate over SSH."""
     return spec.moves and spec.libvirt.migration.transport == "ssh"
 
 
 def identities(entries: Mapping[str, Any]) -> dict[str, Identity]:
-    """Return each node's Identity, from the pillar key ``kvmha_ssh``.
+    """Return each node's public keys, from the pillar key ``kvmha_ssh``.
 
-    Raises KvmhaError, naming the node, where something is no public key: it would be written
-    into files that let root in.
+    Raises KvmhaError, naming the node, for a value that is not a public key: it would be written
+    into files that give root access.
     """
     by_node = {}
     for node, entry in entries.items():
@@ -143,7 +146,7 @@ def desired_trust(spec: ClusterSpec, node: str, known: Mapping[str, Identity]) -
 
 
 def plan(desired: DesiredTrust, observed: Observed) -> Plan:
-    """Return the needed changes. Safe at any time: nothing that is not ours is touched."""
+    """Plan the changes to kvmha's SSH key and its blocks in the SSH files. Safe at any time."""
     changes = []
     if desired.key and not observed.has_key:
         changes.append(Change(Action.CREATE, f"ssh:{KEY}", None, "a new key pair"))
@@ -159,10 +162,7 @@ def plan(desired: DesiredTrust, observed: Observed) -> Plan:
 
 
 def sent(address: str, old: Identity | None, new: Identity | None) -> tuple[Change, ...]:
-    """Return the change that sends this node's public keys, none where the latest are there.
-
-    ``new`` is None for a node that gets a key or a certificate in the same run.
-    """
+    """Return the change that publishes this node's public keys; empty if they are up to date."""
     if old == new and new is not None:
         return ()
     before, after = (identity.describe() if identity else None for identity in (old, new))
@@ -170,7 +170,7 @@ def sent(address: str, old: Identity | None, new: Identity | None) -> tuple[Chan
 
 
 def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | None, list[str]]]:
-    """Return each file's name, its text, and the lines that our block in it has to hold."""
+    """Return each SSH file's name, its current text, and the desired lines of kvmha's block."""
     authorized = list(desired.authorized.values())
     known = [line for lines in desired.known.values() for line in lines]
     if desired.keeps:
@@ -189,7 +189,7 @@ def files(desired: DesiredTrust, observed: Observed) -> list[tuple[str, str | No
 
 
 def _describe_lines(lines: Sequence[str] | None) -> str | None:
-    """Return lines for a person: keys by their fingerprints."""
+    """Join the lines of an SSH file for display, with fingerprints in place of keys."""
     return "; ".join(map(_describe_line, lines)) if lines else None
 
 

@@ -31,7 +31,7 @@ _REST_MINUTES = 10  # as shipped: systemd waits for 30 minutes, and Pacemaker fo
 
 
 def order(service: str) -> dict[str, str]:
-    """Return the drop-in that stops the cluster before the daemon ``service`` and all it needs.
+    """Return the drop-in that stops the cluster before libvirt's ``service`` and its helpers.
 
     The stock agent orders the cluster only after libvirtd.service (resource-agents issue 2081)
     and the guests, and not at all for a VM that it finds running.
@@ -40,7 +40,7 @@ def order(service: str) -> dict[str, str]:
 
 
 def drop_ins(spec: ClusterSpec, service: str) -> dict[str, str]:
-    """Return all texts by their paths: the order, and longer time limits if they are needed."""
+    """Return the systemd drop-ins by path: the stop order, and longer timeouts if needed."""
     texts = order(service)
     own = duration_of(str(spec.cib.property("shutdown-escalation") or 0)) or ZERO
     minutes = max(migration_time.shutdown_minutes(spec), own // MINUTE)

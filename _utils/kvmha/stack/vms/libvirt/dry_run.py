@@ -1,8 +1,8 @@
-"""Asking libvirt whether it accepts a domain XML, without any effect on the host. See ADR 91.
+"""Checks whether libvirt accepts a domain XML, without any effect on the host. See ADR 91.
 
 ``domxml-to-native`` validates a domain as a start does. It then looks up the host's devices, and
-creates a tap device for each interface. A disk in a pool that does not exist ends it in between, so
-the complaint about that pool means that libvirt has accepted the rest.
+creates a tap device for each interface. An added disk in a nonexistent pool makes it fail between
+these two phases, so an error about that pool means that libvirt has accepted the rest.
 """
 
 from __future__ import annotations
@@ -38,14 +38,15 @@ def refusal(libvirt: Libvirt, root: Element) -> str:
 
 
 def refusals(libvirt: Libvirt, roots: Mapping[str, Element]) -> dict[str, str]:
-    """Return the reason for each of ``roots`` that libvirt refuses, or whose card QEMU lacks.
+    """Return name -> reason for the domains that libvirt refuses, or whose NIC model QEMU lacks.
 
-    An error counts if it comes twice, and not for an empty domain. Any other is the daemon's.
+    An error counts only if it occurs twice, and not also for an empty domain. Any other error is a
+    problem of the daemon.
     """
-    errors = libvirt.conversion_errors([_question(root) for root in roots.values()])
+    errors = libvirt.conversion_errors([_dry_run_xml(root) for root in roots.values()])
     doubts = {name: it for name, it in zip(roots, errors, strict=True) if it and _NOWHERE not in it}
     accepted = {name: roots[name] for name, it in zip(roots, errors, strict=True) if _NOWHERE in it}
-    pairs = [_question(root) for name in doubts for root in (_empty(roots[name]), roots[name])]
+    pairs = [_dry_run_xml(root) for name in doubts for root in (_empty(roots[name]), roots[name])]
     errors = libvirt.conversion_errors(pairs)
     return dict(_unknown_cards(libvirt, accepted)) | {
         name: again
@@ -55,7 +56,10 @@ def refusals(libvirt: Libvirt, roots: Mapping[str, Element]) -> dict[str, str]:
 
 
 def _unknown_cards(libvirt: Libvirt, roots: Mapping[str, Element]) -> Iterator[tuple[str, str]]:
-    """Yield name and reason. Only libvirt's default QEMU is run, never a program from an XML."""
+    """Yield name and reason for each domain with a NIC model that QEMU does not know.
+
+    Only libvirt's default QEMU is run, never a program from an XML.
+    """
     models = {name: {*map(str.lower, it.xpath(_MODELS))} - _VIRTIO for name, it in roots.items()}
     if not any(models.values()):
         return
@@ -69,7 +73,7 @@ def _unknown_cards(libvirt: Libvirt, roots: Mapping[str, Element]) -> Iterator[t
             yield name, f"the card model {unknown} is not in the list of {qemu} -device help"
 
 
-def _question(root: Element) -> str:
+def _dry_run_xml(root: Element) -> str:
     root = copy.deepcopy(root)
     for name in root.xpath(_LOOKED_UP):
         name.getparent().set(name.attrname, _NOWHERE)

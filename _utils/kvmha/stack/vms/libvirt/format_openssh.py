@@ -40,11 +40,11 @@ def fingerprint(key: str) -> str:
 
 
 def authorized(key: str, addresses: Iterable[str], comment: str) -> str:
-    """Return the line of authorized_keys that lets ``key`` reach libvirt, from ``addresses`` alone.
+    """Return the authorized_keys line that limits ``key`` to libvirt, and to ``addresses``.
 
-    Whatever command the client asks for, libvirt's helper is started, which joins it to the socket
-    of libvirt; libvirt's own client asks for nothing else. ``restrict`` takes away terminal and
-    forwarding.
+    Whatever command the client requests, sshd starts libvirt's helper, which connects it to
+    libvirt's socket; libvirt's own client requests nothing else. ``restrict`` disables the terminal
+    and forwarding.
     """
     return f'{LIBVIRT_ONLY},from="{",".join(addresses)}" {key} {comment}'
 
@@ -55,11 +55,11 @@ def known_host(names: Iterable[str], key: str) -> str:
 
 
 def identity(names: Iterable[str], path: str) -> list[str]:
-    """Return the lines of ssh_config that have libvirt's ssh offer the key ``path`` to ``names``.
+    """Return the ssh_config lines that use the key ``path`` for libvirt's ssh to hosts ``names``.
 
-    Any other ssh to these hosts must not: it would get libvirt where a shell is wanted. The parent
-    of the shell that ``exec`` starts is that ssh, and libvirt's names its helper (see
-    virNetClientSSHHelperCommand in libvirt's src/rpc/virnetclient.c).
+    Any other ssh to these hosts must not use it: it would reach libvirt instead of a shell. ``Match
+    exec`` looks at the command line of its parent, the ssh process, in which libvirt names its
+    helper (see virNetClientSSHHelperCommand in libvirt's src/rpc/virnetclient.c).
     """
     is_libvirt = f"grep -qa {_HELPER} /proc/$PPID/cmdline"
     return [

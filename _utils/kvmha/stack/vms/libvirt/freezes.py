@@ -1,7 +1,7 @@
-"""One command of virsh while a guest's filesystems are frozen, for backups and snapshots.
+"""Runs a virsh command while a guest's filesystems are frozen, for backups and snapshots.
 
-One virsh freezes, runs the command and thaws. It outlives this process and its signals, so a killed
-job leaves no guest frozen.
+A single virsh process freezes, runs the command and thaws. It outlives this process and ignores its
+signals, so a killed job leaves no guest frozen.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _LONGEST_REASON = 300
 
 @immutable
 class Freeze:
-    """The outcome. ``error`` is empty unless a freeze was tried and has failed."""
+    """The outcome of a filesystem freeze. ``error`` is empty unless one was tried and failed."""
 
     is_quiesced: bool = False
     error: str = ""
@@ -39,7 +39,7 @@ class Freeze:
 
 
 def why_not(vm: Vm, root: Element) -> str:
-    """Return why no freeze is tried for the running domain ``root``; nothing if one is."""
+    """Return why the guest's filesystems are not to be frozen, or an empty string if they are."""
     if not vm.freeze:
         return "the VM has freeze: false"
     return "" if root.xpath(_AGENT) else "no guest agent is connected"
@@ -47,7 +47,7 @@ def why_not(vm: Vm, root: Element) -> str:
 
 @immutable
 class Freezer:
-    """The guest of the domain ``name`` on this host."""
+    """Freezes and thaws the filesystems of the domain ``name`` on this host, by its guest agent."""
 
     runner: Runner
     uri: str
@@ -58,24 +58,27 @@ class Freezer:
         return Libvirt(self.runner, self.uri)
 
     def run(self, verb: Sequence[str], documents: Sequence[str], *, freeze: bool) -> Freeze:
-        """Run ``verb`` with the domain and the XML ``documents``, also if the freeze fails.
+        """Run the virsh command ``verb`` on the domain; with ``freeze``, while it is frozen.
 
-        Raises CommandFailed if that command fails, and KvmhaError if the guest hangs in its freeze
-        or was frozen and cannot be thawed.
+        The XML ``documents`` are passed as files. The command runs even if the freeze fails. Raises
+        CommandFailed if the command fails, and KvmhaError if the guest hangs in its freeze or was
+        frozen and cannot be thawed.
         """
         with tempfile.TemporaryDirectory() as folder, stalls.stalling(self.name):
             command = [*verb, self.name]
             for number, text in enumerate(documents):
                 files.write(f"{folder}/{number}", text, mode=0o600)
-                # This path ends with the job, so its command cannot come in the midst of the next.
+                # This path vanishes with the job, so a late command cannot run during the next job.
                 command.append(f"{Path('/proc/self').resolve()}/root{folder}/{number}")
-            output, outcome = self._frozen(command) if freeze else (self._all(command)[0], Freeze())
+            output, outcome = (
+                self._frozen(command) if freeze else (self._run_all(command)[0], Freeze())
+            )
         if error := _error_in(output):
             raise self._libvirt.error((*verb, self.name), error)
         return outcome
 
     def thaw(self) -> bool:
-        """Return True once the agent confirms that nothing is frozen."""
+        """Thaw the guest's filesystems, with retries; return True once its agent confirms."""
         for seconds in THAW_PAUSES:
             pause(seconds)
             try:
@@ -88,14 +91,14 @@ class Freezer:
     def _frozen(self, command: Sequence[str]) -> tuple[str, Freeze]:
         """Return the output of ``command``, and the outcome of the freeze around it."""
         try:
-            froze, output, thawed = self._all(
+            froze, output, thawed = self._run_all(
                 ["domfsfreeze", self.name], command, ["domfsthaw", self.name]
             )
         except CommandFailed as error:
             raise self._may_be_frozen(error.output) from None
         reason = _error_in(froze) or _error_in(thawed)
         was_frozen = bool(re.search(r"(?m)^Froze [1-9]", froze))
-        was_asked = "domain is not running" not in froze  # libvirt's words for a paused guest too
+        was_asked = "domain is not running" not in froze  # libvirt also prints that if paused
         if was_asked and _error_in(thawed) and not self.thaw():
             if was_frozen:
                 raise self._may_be_frozen(reason)
@@ -103,8 +106,8 @@ class Freezer:
         reason = reason or ("" if was_frozen else "the guest agent froze no filesystem")
         return output, Freeze(not reason, reason)
 
-    def _all(self, *commands: Sequence[str]) -> list[str]:
-        """Return the output of each command. One that virsh did not finish has an error."""
+    def _run_all(self, *commands: Sequence[str]) -> list[str]:
+        """Run ``commands`` in one virsh; return each output, or an error line if unfinished."""
         mark = uuid.uuid4().hex  # errors quote the guest, which must not know it
         line = "; ".join(f"{shlex.join(command)}; echo {mark}" for command in commands)
         *finished, rest = self._libvirt.run_detached(line, timeout=SECONDS).split(mark)

@@ -18,10 +18,11 @@ _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
 
 
 def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
-    """Raise Refused for options that virsh here does not know: each migration would fail.
+    """Raise Refused for migration options that this host's virsh does not know.
 
-    With ``--help`` at the end, virsh only reads them. If it is missing or broken, they pass.
-    A default refuses no deployment: if no VM sets ``migrate``, the errors are returned as notes.
+    Each migration would fail. With ``--help`` at the end, virsh only parses them. If virsh is
+    missing or broken, they pass. A default must not stop a deployment: if no VM sets ``migrate``
+    explicitly, the errors are returned as notes.
     """
     if not spec.moves:
         return []
@@ -48,10 +49,10 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
 
 
 def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str, str]:
-    """Return for each of the nodes ``names`` why a VM cannot be sent there; empty where it can.
+    """Return for each node in ``names`` why VMs cannot migrate to it; empty where they can.
 
-    Libvirt there is asked over the very connection of a migration, and a port for the guests'
-    memory is tried on each link that the agent would try: a refusal shows that nothing filters it.
+    Its libvirt is queried over the same connection as in a migration. A migration port is probed on
+    each link that the agent would try: "connection refused" shows that no firewall drops it.
     """
     others = [peer for peer in spec.nodes if peer.name in names]
     with ThreadPoolExecutor(max_workers=max(len(others), 1)) as pool:
@@ -79,12 +80,12 @@ def _check_peer(runner: Runner, spec: ClusterSpec, node: Node) -> str:
         why = why.removeprefix("error: ").strip()
         return f"{uri}: {why} (hint: see: {salt_call()} libvirt_migration.plan)"
     for link in migration_routes.links(spec):
-        if not (why := _knock(node.links[link], spec)):
+        if not (why := _probe_port(node.links[link], spec)):
             break
     return why
 
 
-def _knock(address: str, spec: ClusterSpec) -> str:
+def _probe_port(address: str, spec: ClusterSpec) -> str:
     port = migration_routes.probed_port(spec)
     try:
         with socket.create_connection((address, port), timeout=5):

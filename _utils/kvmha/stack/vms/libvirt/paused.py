@@ -23,7 +23,7 @@ _ENDING_BY_ITSELF = ("ioerror", "migration", "starting up", "shutdown")
 
 
 def by_io_error(root: Path = Path("/")) -> tuple[str, ...]:
-    """Return their names. It needs no answer from libvirt."""
+    """Return the names of the VMs that an I/O error has paused. Works even if libvirt hangs."""
     paths = files.below(root, _STATES).glob("*.xml")
     return tuple(sorted(path.stem for path in paths if _IO_ERROR in _head(path)))
 
@@ -42,7 +42,10 @@ def io_causes(runner: Runner, uri: str, vms: Sequence[str]) -> dict[str, str]:
 
 
 def by_other_causes(root: Path) -> dict[str, str]:
-    """Return the other VMs that are paused or frozen, each with the cause and the next step."""
+    """Return cause and next step for each VM that is paused or stopped, but not by I/O errors.
+
+    "Stopped" means that a signal has stopped its QEMU process.
+    """
     causes = {}
     for path in sorted(files.below(root, _STATES).glob("*.xml")):
         if not (status := _STATUS.search(_head(path).decode(errors="replace"))):

@@ -38,15 +38,15 @@ def guest_processes() -> list[tuple[str, int]]:
 
 
 def process_of(vm: str) -> Path | None:
-    """Return the folder in /proc that libvirt has noted for the QEMU of ``vm``, if any."""
+    """Return the /proc directory of the QEMU of ``vm``, from libvirt's PID file; or None."""
     number = (files.read(_LIBVIRTS / f"{vm}.pid") or "").strip()
     return Path("/proc", number) if number.isdecimal() else None
 
 
 def without_libvirt() -> Iterator[str]:
-    """Yield program and process of each virtual machine that libvirt does not keep.
+    """Yield "program (pid N)" for each virtual machine that libvirt does not manage.
 
-    QEMU is known by its name, since it emulates as well; others by what they have of KVM.
+    QEMU is recognised by its name, as it can run without KVM; others by their open KVM handle.
     """
     managed = {(files.read(path) or "").strip() for path in _LIBVIRTS.glob("*.pid")}
     for process in processes():
@@ -62,7 +62,7 @@ def without_libvirt() -> Iterator[str]:
 
 def _is_guest(process: Path, arguments: list[str]) -> bool:
     if any(machine.partition(",")[0] == "none" for machine in _machines(arguments)):
-        return False  # libvirt asks QEMU in this way what it can do
+        return False  # libvirt probes QEMU's capabilities this way
     if Path(arguments[0]).name.startswith(_EMULATORS):
         return True
     return _KVM in map(link, handles(process))

@@ -1,4 +1,7 @@
-"""Pillars that name AppArmor or SELinux on a host without it, as after the move to SLES 16."""
+"""Finds pillar settings that need AppArmor or SELinux on a host where it is not active.
+
+That happens, for example, after the move to SLES 16.
+"""
 
 from __future__ import annotations
 

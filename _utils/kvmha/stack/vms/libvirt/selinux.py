@@ -52,9 +52,9 @@ def confines_vms(spec: ClusterSpec) -> bool:
 
 
 def plan_policy(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return what libvirt needs before it starts: the module, and labels on idle mount points.
+    """Plan kvmha's policy module, and the labels under the lockspace's unmounted mount point.
 
-    Reads no cluster filesystem.
+    libvirt needs both before it starts. Reads no cluster filesystem.
     """
     types = _types(runner, spec)
     if types is None:
@@ -68,7 +68,10 @@ def plan_policy(runner: Runner, spec: ClusterSpec) -> Plan:
 
 
 def apply_policy(runner: Runner, spec: ClusterSpec) -> None:
-    """Do what ``plan_policy`` says. The module replaces its predecessor in one transaction."""
+    """Install kvmha's policy module, and label the lockspace's unmounted mount point.
+
+    The module replaces its predecessor in one transaction.
+    """
     types = _types(runner, spec)
     if types is None:
         return
@@ -85,9 +88,9 @@ def apply_policy(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def plan_labels(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return the labels to correct on the filesystems that are mounted here.
+    """Plan to correct the SELinux labels on the filesystems that are mounted here.
 
-    One that is not mounted yet is announced while the module is missing, too.
+    While the policy module is missing, shared filesystems that are not mounted yet are listed too.
     """
     types = _types(runner, spec)
     if types is None:
@@ -102,7 +105,7 @@ def plan_labels(runner: Runner, spec: ClusterSpec) -> Plan:
 
 
 def apply_labels(runner: Runner, spec: ClusterSpec) -> None:
-    """Do what ``plan_labels`` says. Safe while VMs run, on any host."""
+    """Correct the SELinux labels on the mounted filesystems. Safe while VMs run, on any host."""
     if types := _types(runner, spec):
         for mount, wrong in _wrong_labels(spec, types).items():
             _correct(types, mount, wrong)
@@ -135,7 +138,7 @@ def migration_blockers(root: Element) -> Iterator[str]:
 
 
 def label_beneath(runner: Runner, mount: str) -> None:
-    """Label the folder that ``mount`` hides: virtlockd writes there at boot."""
+    """Relabel the directory hidden under the mount ``mount``: virtlockd writes there at boot."""
     if is_enabled():
         script = 'umount --lazy --internal-only --no-mtab "$0" && restorecon "$0"'
         runner.run(["unshare", "--mount", "--propagation=private", "sh", "-c", script, mount])
@@ -164,10 +167,13 @@ def _installed(runner: Runner) -> list[str]:
 
 
 def _idle_points(spec: ClusterSpec, types: Types) -> dict[str, list[Wrong]]:
-    """Return the wrong labels beneath the lockspace's mount: libvirt starts before the cluster."""
+    """Return the wrong labels under the lockspace's mount point, while it is not mounted.
+
+    They matter because libvirt starts before the cluster mounts it.
+    """
     if spec.lockspace is None or host.type_at(mount := spec.lockspace.mount):
         return {}
-    wrong = list(_judge(types, mount, [mount, lockspace(mount)]))
+    wrong = list(_check_labels(types, mount, [mount, lockspace(mount)]))
     if not Path(mount).exists():
         wrong = [Wrong(mount, "missing", types.images)]
     return {mount: wrong} if wrong else {}
@@ -179,7 +185,7 @@ def _wrong_labels(spec: ClusterSpec, types: Types) -> dict[str, list[Wrong]]:
         mount = filesystem.mount
         if host.type_at(mount) == filesystem.type and not host.has_one_label(mount):
             answers.before_reading(spec, filesystem)
-            wrong[mount] = list(_judge(types, mount, sorted(set(_paths(spec, filesystem)))))
+            wrong[mount] = list(_check_labels(types, mount, sorted(set(_paths(spec, filesystem)))))
     return {mount: listed for mount, listed in wrong.items() if listed}
 
 
@@ -195,7 +201,7 @@ def _paths(spec: ClusterSpec, filesystem: Filesystem) -> Iterator[str]:
             yield from (f"{folder}/{name}" for name in (*below, *names))
 
 
-def _judge(types: Types, mount: str, paths: list[str]) -> Iterator[Wrong]:
+def _check_labels(types: Types, mount: str, paths: list[str]) -> Iterator[Wrong]:
     for path in paths:
         with suppress(FileNotFoundError):
             if wrong := desired_selinux.judged(types, mount, path, files.label(path)):
@@ -203,8 +209,8 @@ def _judge(types: Types, mount: str, paths: list[str]) -> Iterator[Wrong]:
 
 
 def _correct(types: Types, mount: str, wrong: list[Wrong]) -> None:
-    """Judge each path again just before it is labelled: a VM may have started since."""
-    for item in _judge(types, mount, [item.path for item in wrong]):
+    """Correct the ``wrong`` labels. Each is checked again first: a VM may have started since."""
+    for item in _check_labels(types, mount, [item.path for item in wrong]):
         try:
             _set_label(item.path, desired_selinux.label_of(item.wanted), mount)
         except OSError as error:
@@ -215,7 +221,10 @@ def _correct(types: Types, mount: str, wrong: list[Wrong]) -> None:
 
 
 def _set_label(path: str, label: str, mount: str) -> None:
-    """If this is interrupted, the next deployment makes the lockspace append-only again."""
+    """Label ``path``, lifting the lockspace's append-only flag for that if necessary.
+
+    If this is interrupted, the next deployment sets the flag again.
+    """
     is_protected = path == lockspace(mount) and Path(path).is_dir() and files.is_append_only(path)
     if is_protected:
         files.set_append_only(path, False)

@@ -46,5 +46,5 @@ def last_error(printed: str) -> str:
 
 
 def failed(uri: str, arguments: Sequence[str], message: str) -> CommandFailed:
-    """Return the error of both backends: libvirt's ``message``, and a command to reproduce it."""
+    """Return the CommandFailed for libvirt's ``message``, with a virsh command to reproduce it."""
     return CommandFailed(command_line(uri, arguments), 1, message, hint=HINT)

@@ -1,7 +1,7 @@
-"""Has this host's virtlockd release the leases of running guests, and acquire them elsewhere.
+"""Releases and acquires the disk leases of running guests, by RPC to this host's virtlockd.
 
-No command of libvirt releases a lease in a former lockspace, on a disk's copy or on a lower file.
-So these are the requests of its own plugin: src/locking/lock_protocol.x.
+No libvirt command releases a lease in a former lockspace, on a disk's copy or on a backing file. So
+this sends the requests of libvirt's own lock plugin: src/locking/lock_protocol.x.
 """
 
 from __future__ import annotations
@@ -33,7 +33,11 @@ _HINT = f"see journalctl -u virtlockd, then repeat {DEPLOY}"
 
 @immutable
 class Guest:
-    """``owner`` is how virtlockd knows it. ``sources`` has the flags of each lease, by disk."""
+    """A guest on this host, as an owner of virtlockd leases.
+
+    ``owner`` is its encoded identity in virtlockd's protocol. ``sources`` maps the path of each
+    writable disk to the flags of its lease.
+    """
 
     name: str
     owner: bytes
@@ -43,7 +47,7 @@ class Guest:
 
     @property
     def disks(self) -> dict[str, int]:
-        """The same flags by the key of the lease."""
+        """The lease flags of each disk, keyed by the lease's name in the lockspace."""
         return {key_of(path): flags for path, flags in self.sources.items()}
 
 
@@ -66,7 +70,7 @@ def release(vm: str, path: str) -> None:
 
 @contextmanager
 def released(vm: str, paths: Sequence[str]) -> Iterator[None]:
-    """Release the leases on the lower files ``paths`` of ``vm``, before and after the block.
+    """Release the VM's leases on the backing files ``paths``, before and after the block.
 
     libvirt acquires one whenever it writes such a file, and never releases it. It could then
     neither write that file again, nor resume the guest on it. A killed job may have left one.
@@ -81,7 +85,7 @@ def released(vm: str, paths: Sequence[str]) -> Iterator[None]:
 
 
 def retake(old: Sequence[Path], new: Path) -> None:
-    """Give each guest its leases in ``new``, and none in ``old``; safe to repeat."""
+    """Move all guests' leases from the lockspaces ``old`` to ``new``. Safe to repeat."""
     before: list[Guest] = []
     while (current := list(guests())) != before:  # one may pause or end meanwhile
         owners = {guest.owner for guest in current}
@@ -92,7 +96,10 @@ def retake(old: Sequence[Path], new: Path) -> None:
 
 
 def _retake(key: str, guests: Sequence[Guest], old: Sequence[Path], new: Path) -> None:
-    """A paused guest has no lease on its disks. Others, such as a copy's, keep their holder."""
+    """Release the lease ``key`` in all lockspaces, and acquire it again in ``new``.
+
+    A paused guest gets no lease on its disks. Other leases, such as on a copy, keep their holder.
+    """
     users = [guest for guest in guests if key in guest.disks]
     released = {
         guest.owner
@@ -108,7 +115,7 @@ def _retake(key: str, guests: Sequence[Guest], old: Sequence[Path], new: Path) -
 
 
 def guests() -> Iterator[Guest]:
-    """Yield the guests whose QEMU lives, from libvirt's status files."""
+    """Yield the guests whose QEMU process is running, from libvirt's status files."""
     for path in sorted(RUN.glob("qemu/*.xml")):
         status = xml_text.parse(files.read(path) or "<ended/>", str(path))
         domain, pid = status.find("domain"), int(status.get("pid", 0))
@@ -136,14 +143,17 @@ def key_of(path: str) -> str:
 
 
 def request(owner: bytes, procedure: int, lease: Path, flags: int, seconds: int = _SECONDS) -> bool:
-    """Return True if virtlockd has done it. A lease belongs to QEMU, and outlasts our call."""
+    """Ask virtlockd to acquire or release ``lease`` for ``owner``; return True on success.
+
+    The lease belongs to the QEMU process, and outlasts our connection.
+    """
     space, key = (str(lease.parent), lease.name) if _KEY.fullmatch(lease.name) else ("", str(lease))
     arguments = rpc.string(space) + rpc.string(key) + struct.pack(">I", flags)
     return _send(seconds, (_REGISTER, owner + bytes(4)), (procedure, arguments))
 
 
 def register_lockspace(folder: str, seconds: int) -> None:
-    """Do what libvirt does only at its own start; safe to repeat."""
+    """Register ``folder`` with virtlockd, as libvirt does only at its start. Safe to repeat."""
     if not _send(seconds, (_CREATE_LOCKSPACE, rpc.string(folder))):
         raise KvmhaError(f"virtlockd refuses the lockspace {folder}", hint=_HINT)
 

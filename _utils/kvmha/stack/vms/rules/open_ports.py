@@ -1,4 +1,4 @@
-"""Warnings of ports that give a guest or a host to anybody who can reach them."""
+"""Warnings about open ports that give anybody on the network access to a guest or a host."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def _has_login(screen: Element, qemu_conf: Mapping[str, object]) -> bool:
 
 
 def _addresses(screen: Element, qemu_conf: Mapping[str, object]) -> list[str]:
-    """Return where ``screen`` listens; if its XML does not say, qemu.conf decides."""
+    """Return the addresses on which ``screen`` listens: from its XML, or else from qemu.conf."""
     kind = screen.get("type")
     named = [str(address) for address in screen.xpath("@listen | listen/@address")]
     named = named or [f"network {name}" for name in screen.xpath("listen/@network")]

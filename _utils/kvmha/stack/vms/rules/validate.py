@@ -1,4 +1,4 @@
-"""Rules for virtual machines: where they stand, where they run, what they are made of."""
+"""Validation rules for VMs: their names, filesystems, placement and network interfaces."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def vm_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("vms[].name", "vms[].former_names[]")
 def former_names_have_one_owner(spec: ClusterSpec) -> Iterator[Problem]:
-    """Keep the former names of a VM from all others, which would get its identity and backups."""
+    """Refuse a former name that another VM also uses: they would share identity and backups."""
     owners = {vm.name: vm.name for vm in spec.vms}
     for i, vm in enumerate(spec.vms):
         for j, name in enumerate(vm.former_names):

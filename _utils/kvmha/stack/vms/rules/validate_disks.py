@@ -1,4 +1,4 @@
-"""Rules for what a virtual machine's disks stand on, and what they are filled from."""
+"""Validation rules for the disks of VMs: their location, their source images and installers."""
 
 from __future__ import annotations
 

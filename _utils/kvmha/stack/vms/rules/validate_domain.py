@@ -1,4 +1,4 @@
-"""Rules for ``vms[].domain``: what it says beside the other keys of its VM."""
+"""Validation rules for ``vms[].domain``, and its consistency with the VM's other keys."""
 
 from __future__ import annotations
 

@@ -155,7 +155,7 @@ def _fits(
     keys: dict[str, tuple[tuple[str, ...], tuple[str, ...]]],
     code: str,
 ) -> Iterator[Problem]:
-    if item.type not in keys:  # it could not be read, which is told already
+    if item.type not in keys:  # an invalid type is already reported
         return
     needed, allowed = keys[item.type]
     for key in needed:
@@ -173,7 +173,7 @@ def _all(keys: dict[str, tuple[tuple[str, ...], tuple[str, ...]]]) -> Iterable[s
 
 
 def _address_faults(network: Network) -> Iterator[tuple[str, str]]:
-    """Yield the key and what is wrong with it."""
+    """Yield (pillar key, message) for each error in a network's address and DHCP range."""
     inside: IPv4Interface | IPv6Interface | None = None
     if network.address:
         try:

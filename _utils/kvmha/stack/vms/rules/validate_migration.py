@@ -1,4 +1,4 @@
-"""Rules for live migration and locking: what the agent, libvirt and the links have to allow."""
+"""Validation rules for live migration and disk locking."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from kvmha.model.vms.migration import AGENT_USER, QEMU_GROUPS, needs_tls
 from kvmha.stack.vms.domain import migration_blockers
 from kvmha.stack.vms.domain.desired_xml import encode
 
-# Parameters of the agent that have a word of their own, and the word.
-_WORDS = {
+# Parameters of the resource agent that a pillar key controls, with that key.
+_PARAM_KEYS = {
     "config": "vms[].filesystem",
     "migration_transport": "libvirt.migration.transport",
     "migration_user": "libvirt.migration.user",
 }
-# The same of qemu.conf.
+# Settings of qemu.conf that a pillar key controls, with that key.
 _SETTINGS = {
     "migration_address": "libvirt.migration.link",
     "migration_host": "libvirt.migration.link",
@@ -37,12 +37,12 @@ def agent_params_have_no_word(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse VirtualDomain parameters that another pillar key controls."""
     for index, vm in enumerate(spec.vms):
         for name in vm.params:
-            if name in _WORDS:
-                message = f"is controlled by {_WORDS[name]}"
+            if name in _PARAM_KEYS:
+                message = f"is controlled by {_PARAM_KEYS[name]}"
                 yield Problem(
                     f"vms[{index}].params.{name}",
                     message,
-                    f"set {_WORDS[name]} instead",
+                    f"set {_PARAM_KEYS[name]} instead",
                     "PARAM_HAS_WORD",
                 )
 
@@ -126,7 +126,10 @@ def _against_tls(options: str) -> str:
 
 
 def _label_without_key(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the VM's own ``user:group``, unless it is known to share a group with other VMs."""
+    """Return the VM's static DAC label (``user:group``) if it may be unable to read the TLS key.
+
+    The result is empty if the label is known to share a group with other VMs.
+    """
     readers = {"root", "0", *QEMU_GROUPS, str(spec.libvirt.qemu_conf.get("group", "")).lstrip("+")}
     labels = (vm.domain.seclabels or ()) if vm.domain else ()
     own = (it.label for it in labels if (it.model, it.type) == ("dac", "static") and it.label)

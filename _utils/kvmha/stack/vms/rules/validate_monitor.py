@@ -1,4 +1,4 @@
-"""Rules for what is asked inside of guests."""
+"""Validation rules for the guest health checks in ``vms[].monitor``."""
 
 from __future__ import annotations
 

@@ -155,7 +155,9 @@ def _first_reason_to_wait(
 ) -> str:
     for vm, todo in planned:
         with suppress(KvmhaError):
-            if reason := _reason_to_wait(cluster, vm, todo, compare(libvirt, cluster, vm, planned=False)):
+            if reason := _reason_to_wait(
+                cluster, vm, todo, compare(libvirt, cluster, vm, planned=False)
+            ):
                 return reason
     return ""
 

@@ -1,4 +1,4 @@
-"""Whether the files exist that a VM's new XML names. libvirt opens them only at the start."""
+"""Checks that the files named in a VM's new XML exist. libvirt only notices at the VM's start."""
 
 from __future__ import annotations
 

@@ -80,7 +80,7 @@ def _is_held(lease: Path) -> bool:
 
 @contextmanager
 def _locking(lease: Path) -> Iterator[bool]:
-    """Yield whether ``lease`` has no exclusive holder; it then gets none during the block."""
+    """Hold a shared lock on ``lease`` in the block; yield False if it is held exclusively."""
     with ExitStack() as stack:
         try:
             fcntl.lockf(stack.enter_context(files.reading(lease)), fcntl.LOCK_SH | fcntl.LOCK_NB)

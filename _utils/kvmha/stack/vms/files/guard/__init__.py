@@ -1,1 +1,1 @@
-"""The guard that keeps an image's header from choosing the files that root opens. See ADR 96."""
+"""Keeps a disk image's header from making root open arbitrary files. See ADR 96."""

@@ -1,4 +1,4 @@
-"""Backing chains, read without QEMU. A header proposes a file, and the caller's places decide."""
+"""Reads backing chains without QEMU, and accepts backing files only in permitted locations."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _FORMATS = ("raw", "qcow2", "qcow", "qed", "vmdk", "vdi", "vhdx", "vpc")
 
 @immutable
 class Member:
-    """A file of a chain: a guest sees ``size`` bytes, and it takes ``used`` of its filesystem."""
+    """One file of a backing chain, with its virtual ``size`` and allocated (``used``) bytes."""
 
     path: str
     format: str
@@ -35,13 +35,13 @@ class Member:
 
     @property
     def backing(self) -> str:
-        """The path that its header names, if any. Nothing has checked it."""
+        """The path of the backing file that the header names, or empty. It is unchecked."""
         name = self.header.backing
         return str(Path(self.path).parent / name) if name and not _PROTOCOL.match(name) else name
 
 
 def places(cluster: ClusterSpec, root: Element) -> list[str]:
-    """Return where the disks of the domain ``root`` may have their backing files."""
+    """Return the files and directories permitted for backing files of the domain ``root``."""
     return [
         *root.xpath("devices/disk//backingStore/source/@*[name()='file' or name()='dev']"),
         *(filesystem.mount for filesystem in cluster.storage.filesystems),
@@ -51,11 +51,11 @@ def places(cluster: ClusterSpec, root: Element) -> list[str]:
 
 
 def walk(path: str, format: str, within: Collection[str] = ()) -> Iterator[Member]:
-    """Yield the image ``path``, then its backing files; each is opened only when it is asked for.
+    """Yield the image ``path``, then its backing files; each is opened only when it is reached.
 
-    A snapshot's overlay may stand on an earlier file of its disk. Any other image may stand on a
-    file beside it, on a file or device in ``within``, or on a file below a folder in ``within``.
-    Raises Refused for the rest.
+    A snapshot's overlay may be backed by an earlier file of its disk. Any other image may be backed
+    by a file in its own folder, a file or device in ``within``, or a file below a folder in
+    ``within``. Raises Refused for any other backing file.
     """
     seen = set()
     while path not in seen:
@@ -72,18 +72,18 @@ def walk(path: str, format: str, within: Collection[str] = ()) -> Iterator[Membe
 
 
 def image(path: str, format: str, within: Collection[str] = ()) -> dict[str, Any]:
-    """Return ``path`` with all its backing files, as one image for the guard; see ``walk``."""
+    """Return QEMU's block options for ``path`` and its backing chain, as checked by ``walk``."""
     return stacked(list(walk(path, format, within)))
 
 
 def stacked(members: Sequence[Member]) -> dict[str, Any]:
-    """Return a chain, whose top is first, as one image for the guard."""
+    """Return QEMU's nested block options for a backing chain, which is given top first."""
     top, *below = members
     return guard.image(top.path, top.format) | ({"backing": stacked(below)} if below else {})
 
 
 def _read(path: str, format: str) -> Member:
-    """Without a ``format``, which old headers omit, the content tells it."""
+    """Read an image's header. Without ``format``, which old headers omit, probe the content."""
     try:
         with guard.opened(path) as stream:
             file, length = stream.fileno(), stream.seek(0, os.SEEK_END)
@@ -123,7 +123,7 @@ def _admitted(member: Member, within: Collection[str]) -> str:
 
 
 def _real(name: str) -> Path:
-    """A name with a protocol stays relative, and so matches no place."""
+    """Resolve an absolute path. A name with a protocol stays relative, so is never permitted."""
     return Path(os.path.realpath(name) if name.startswith("/") else name)
 
 

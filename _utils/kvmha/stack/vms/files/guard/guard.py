@@ -1,7 +1,7 @@
-"""The only code that starts ``qemu-img`` and ``qemu-nbd``: tests/checkout/test_image_programs.py.
+"""Runs ``qemu-img`` and ``qemu-nbd`` in a sandbox that has only the files that the caller names.
 
-It opens the files that the caller names, and starts the program in a sandbox that has no others.
-So it does not matter what a header names, or when that was written.
+So it does not matter which files a header names, or when it was written. No other code may start
+these programs: tests/checkout/test_image_programs.py.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from kvmha.stack.vms.files.tasks.tasks import STALL_SECONDS
 
 # An image, in the options of QEMU's block layer. A filename may be a descriptor of ours.
 Options = Mapping[str, Any]
-# The program gets the file of a Path, and those of an image. Text gives it no file.
+# The sandbox gets the file of a Path, and the files in Options. A str gives access to no file.
 Argument = str | Path | Options
 OnOutput = Callable[[str], None]
 
@@ -36,7 +36,7 @@ _DESCRIPTOR = re.compile(r"/dev/fd/(\d+)")
 
 
 def image(path: str | Path, format: str) -> dict[str, Any]:
-    """Return the file or block device ``path`` as an image without a backing file."""
+    """Return QEMU's block options for the file or device ``path``, without a backing file."""
     driver = "host_device" if Path(path).is_block_device() else "file"
     return {"driver": format, "file": {"driver": driver, "filename": path}}
 
@@ -53,7 +53,7 @@ def run(runner: Runner, *arguments: Argument) -> str:
 
 
 def info(runner: Runner, options: Options) -> dict[str, Any]:
-    """Return what ``qemu-img info`` says about the top file of an image. A VM may be using it."""
+    """Return the parsed ``qemu-img info`` of an image's top file. Safe while a VM uses it."""
     top = {key: it for key, it in options.items() if key != "backing"}  # info refuses the others
     return dict(json.loads(run(runner, "info", "-U", "--output=json", top)))
 
@@ -94,7 +94,10 @@ def serve(runner: Runner, arguments: Sequence[Argument], on_output: OnOutput, fo
 
 @contextmanager
 def _handed_over(arguments: Sequence[Argument]) -> Iterator[tuple[list[str], list[int]]]:
-    """Yield a command line that names only descriptors, and those. Errors name the files again."""
+    """Open the files in ``arguments``; yield an argv with ``/dev/fd/N``, and the descriptors.
+
+    In a CommandFailed from the block, the descriptors are replaced with the file names again.
+    """
     with ExitStack() as stack:
         handover = _Handover(stack)
         try:
@@ -111,14 +114,17 @@ def _handed_over(arguments: Sequence[Argument]) -> Iterator[tuple[list[str], lis
 
 
 class _Handover:
-    """The files of one program, open until ``stack`` ends; ``names`` has each by its descriptor."""
+    """Opens files to pass to one program as descriptors, and keeps them until ``stack`` closes.
+
+    ``names`` maps each descriptor to the name of its file.
+    """
 
     def __init__(self, stack: ExitStack) -> None:
         self._stack = stack
         self.names: dict[int, str] = {}
 
     def word(self, argument: Argument) -> str:
-        """Return ``argument`` for the command line."""
+        """Return ``argument`` as command-line text, with ``/dev/fd/N`` for each file."""
         if isinstance(argument, Mapping):
             return f"json:{json.dumps(self._node(argument))}"
         return self._file(argument) if isinstance(argument, Path) else argument

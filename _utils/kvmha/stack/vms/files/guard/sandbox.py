@@ -34,9 +34,9 @@ _WRITABLE = ("/dev/fd", "/dev/null", "/dev/urandom", "/proc/thread-self/attr")
 
 
 def enter(folders: Sequence[Path]) -> None:
-    """Confine a fork of root that is about to start a program; it keeps ``folders``.
+    """Move this forked process into the sandbox, before its exec. ``folders`` stay accessible.
 
-    If that fails, the fork prints the reason and ends.
+    Does nothing unless it runs as root. On failure, the process prints the reason and exits.
     """
     if os.geteuid():
         return
@@ -49,7 +49,7 @@ def enter(folders: Sequence[Path]) -> None:
         _call("pivot_root", ".", ".")
         _call("umount2", ".", _MNT_DETACH)  # else it would keep all filesystems of the host mounted
         os.chdir("/")
-        # To open /dev/fd/N takes the right to its file, which may belong to QEMU's user.
+        # Opening /dev/fd/N needs permission on its file, which may belong to QEMU's user.
         for capability in set(range(last_capability + 1)) - {_CAP_DAC_OVERRIDE}:
             _call("prctl", _PR_CAPBSET_DROP, capability, 0, 0, 0)
     except OSError as error:

@@ -1,1 +1,1 @@
-"""Work of hours on one VM: its lock, progress, limits, cancellation and outcome."""
+"""Long-running tasks on one VM: their lock, progress, limits, cancellation and outcome."""

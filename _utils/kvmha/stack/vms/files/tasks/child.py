@@ -1,7 +1,7 @@
-"""Work on storage that may hang, such as a NAS, in a process that can be left behind.
+"""Runs work on storage that may hang, such as a NAS, in a child process that can be abandoned.
 
-A process that waits for a dead server may take no signal. If it had a file of the cluster
-filesystem open, that could not be unmounted, and Pacemaker would fence the host.
+A process that waits for a dead server may be unkillable. If it had a file of the cluster filesystem
+open, that could not be unmounted, and Pacemaker would fence the host.
 """
 
 from __future__ import annotations
@@ -45,11 +45,12 @@ def in_child(
     on_advance: Advance = lambda _stage, _done, _total: None,
     on_tick: Callable[[], None] = lambda: None,
 ) -> R:
-    """Return the result of ``work`` in a fork of this process, or raise its KvmhaError.
+    """Run ``work`` in a forked process; return its result, or raise its KvmhaError.
 
-    The fork has none of our files open, and must open none on the cluster's storage. It is killed,
-    without running its ``finally``, if this process ends or a callback raises. Raises Hangs if
-    ``work`` has not called its argument for ``seconds``, and at once if many forks still hang.
+    ``place`` is the path on the storage that may hang. The fork has none of our files open, and
+    must open none on the cluster's storage. It is killed, without running its ``finally``, if this
+    process ends or a callback raises. Raises Hangs if ``work`` has not called its progress callback
+    for ``seconds``, and at once if many earlier forks still hang.
     """
     _refuse_if_too_many_hung(place)
     reader, writer = Pipe(duplex=False)
@@ -66,7 +67,7 @@ def in_child(
                     result: R = value
                     return result
                 if kind == "error":
-                    raise _error(*value)
+                    raise _rebuild_error(*value)
                 heard = time.monotonic()
                 on_advance(*value)
             elif time.monotonic() > heard + seconds:
@@ -81,8 +82,8 @@ def in_child(
 
 def _serve(work: Callable[[Advance], object], writer: Connection, parent: int) -> NoReturn:
     try:
-        _let_go(keep=writer.fileno())
-        if os.getppid() != parent:  # it has died before the kernel knew to end us with it
+        _isolate(keep=writer.fileno())
+        if os.getppid() != parent:  # the parent died before PR_SET_PDEATHSIG was set
             raise SystemExit
         try:
             writer.send(("result", work(lambda *position: writer.send(("advance", position)))))
@@ -95,8 +96,11 @@ def _serve(work: Callable[[Advance], object], writer: Connection, parent: int) -
         os._exit(0)
 
 
-def _let_go(keep: int) -> None:
-    """Drop the parent's files and locks. Their numbers stay taken: its objects still have them."""
+def _isolate(keep: int) -> None:
+    """Tie the fork's life to its parent, and close the inherited files and locks but ``keep``.
+
+    The descriptors are pointed at /dev/null, not freed, because inherited objects still use them.
+    """
     ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     os.setpgid(0, 0)
     for handled in (signal.SIGINT, signal.SIGTERM):
@@ -109,8 +113,13 @@ def _let_go(keep: int) -> None:
         os.dup2(nothing, number)
 
 
-def _error(kind: type[Exception], args: tuple[object, ...], state: dict[str, object]) -> Exception:
-    """Pickle would call the class with ``args``, which not all of them accept."""
+def _rebuild_error(
+    kind: type[Exception], args: tuple[object, ...], state: dict[str, object]
+) -> Exception:
+    """Rebuild the child's exception without calling its ``__init__``.
+
+    Pickle would call the class with ``args``, which not all exception classes accept.
+    """
     error = kind.__new__(kind)
     error.args = args
     vars(error).update(state)
@@ -118,7 +127,7 @@ def _error(kind: type[Exception], args: tuple[object, ...], state: dict[str, obj
 
 
 def _end(child: int, place: str | Path) -> None:
-    """Kill the fork and its programs; note one that takes no signal."""
+    """Kill the fork and its process group; record it as left behind if it does not exit."""
     for kill in (os.kill, os.killpg):
         with suppress(ProcessLookupError):
             kill(child, signal.SIGKILL)
@@ -134,7 +143,10 @@ def _end(child: int, place: str | Path) -> None:
 
 
 def _refuse_if_too_many_hung(place: str | Path) -> None:
-    """Each fork that is left behind keeps its memory until the storage responds."""
+    """Raise Hangs if too many earlier forks still hang on the mount of ``place``.
+
+    Each fork that is left behind keeps its memory until the storage responds.
+    """
     mounts = []
     with suppress(OSError):
         for path in _LEFT_BEHIND.iterdir():
@@ -154,7 +166,7 @@ def _is_blocked(pid: str) -> bool:
 
 
 def _mount_id(place: str | Path) -> str:
-    """Return the mount of ``place`` without touching it. A new mount there has another ID."""
+    """Return the ID of the mount of ``place``, without accessing it. A new mount has a new ID."""
     mounts = mountinfo(files.read("/proc/self/mountinfo") or "")
     above = {it.point: it.id for it in mounts if Path(place).is_relative_to(it.point)}
     return above[max(above, key=len)] if above else "0"

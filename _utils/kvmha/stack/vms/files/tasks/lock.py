@@ -1,4 +1,4 @@
-"""One job at a time works on the files of a VM, whichever node it runs on.
+"""The cluster-wide lock that lets only one job at a time work on a VM's files.
 
 OCFS2 and GFS2 take flock(2) for all nodes, and release the lock of a node that was fenced.
 """
@@ -34,18 +34,19 @@ ENDING_SECONDS = 120.0  # that a cancelled task may take to clean up
 def vm_lock(folder: str, job: str, *, wait: bool = True) -> Iterator[None]:
     """Lock the VM of ``folder`` for ``job`` ("a backup on ha-host1"); the folder need not exist.
 
-    A backup or proof is cancelled for any other job. Raises Refused, naming the other job, if that
-    keeps the lock for some seconds; without ``wait`` at once, and nothing is cancelled.
+    A backup or restore test that holds the lock is cancelled for any other kind of job. Raises
+    Refused, naming the holder, if that keeps the lock for some seconds. Without ``wait`` it raises
+    at once, and nothing is cancelled.
     """
     path, seconds = _path(folder), _WAIT_SECONDS if wait else 0
     with files.opened(path, "append") as stream:
 
         def locked() -> str:
-            if _take(stream.fileno()):
+            if _try_flock(stream.fileno()):
                 return ""
             if wait and not gives_way(job):
                 make_way(folder, job)
-            return "" if _take(stream.fileno()) else "locked"
+            return "" if _try_flock(stream.fileno()) else "locked"
 
         try:
             eventually(locked, timeout=seconds, interval=0.2)
@@ -69,23 +70,26 @@ def vm_locks(folders: Iterable[str], job: str) -> Iterator[None]:
 
 
 def holder(folder: str) -> str:
-    """Return the job that has locked the VM of ``folder``; nothing if there is none."""
+    """Return the job that has locked the VM of ``folder``, or an empty string."""
     path = _path(folder)
     try:
         with files.reading(path) as stream:
-            return "" if _take(stream.fileno(), fcntl.LOCK_SH) else _job(path)
+            return "" if _try_flock(stream.fileno(), fcntl.LOCK_SH) else _job(path)
     except FileNotFoundError:
         return ""
 
 
 def holders(mount: str) -> dict[str, str]:
-    """Return VM -> job on a filesystem, also for VMs that are not in the pillar yet."""
+    """Return VM -> job for the locked VMs on a filesystem, including those not in the pillar."""
     names = sorted(path.stem[1:] for path in Path(mount).glob(".?*.lock") if "@" not in path.name)
     return {name: job for name in names if (job := holder(f"{mount}/{name}"))}
 
 
 def is_blocked(folder: str) -> bool:
-    """Return True if a task that does not give way has the VM. Deployments leave it out."""
+    """Return True if a long task, other than a backup or restore test, has locked the VM.
+
+    Deployments skip such a VM.
+    """
     return is_blocking(holder(folder))
 
 
@@ -95,7 +99,7 @@ def _cached_holder(folder: str) -> str:
 
 
 def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
-    """Return a deployment's ``plan`` for a VM; only a note if that ``is_blocked``."""
+    """Return the result of ``plan()`` for a VM, or only a note if a long task blocks the VM."""
     vm, job = Path(folder).name, _cached_holder(folder)
     if is_blocking(job):
         job = caller.started_by(job, _user(folder))
@@ -109,7 +113,7 @@ def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
 def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
     """Preview ``vm_lock``: raise Refused, or return a note on the task that would be cancelled.
 
-    A backup or proof gives its own ``kind``, because it cancels nothing.
+    A backup or restore test passes its own ``kind``, because it cancels no other task.
     """
     if (job := holder(folder)) and (kind in GIVING_WAY or not gives_way(job)):
         raise busy(Path(folder).name, job, _user(folder))
@@ -117,13 +121,13 @@ def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
 
 
 def make_way(folder: str, job: str) -> None:
-    """Cancel the VM's backup or proof, if any, for ``job``; raise TimedOut unless it ends."""
+    """Cancel any backup or restore test of the VM for ``job``; raise TimedOut if it goes on."""
     if gives_way(other := holder(folder)):
         end(folder, other, f"for {job}")
 
 
 def end(folder: str, job: str, reason: str) -> None:
-    """Call ``ask_to_end``, and wait until ``job`` has released the lock; else raise TimedOut."""
+    """Cancel ``job``, and wait until it has released the VM's lock; else raise TimedOut."""
 
     def going_on() -> str:
         if holder(folder) != job:
@@ -139,10 +143,11 @@ def end(folder: str, job: str, reason: str) -> None:
 
 
 def ask_to_end(folder: str, reason: str, job: str = "") -> None:
-    """Ask ``job``, by default the holder, to end; ``reason`` follows "cancelled" ("for a move").
+    """Request the cancellation of ``job``, by default the holder of the VM's lock.
 
-    The request is another line in the lock's file, for which even a full filesystem has room. It
-    names the job, because the lock may have changed hands meanwhile.
+    ``reason`` follows "cancelled" in messages ("for a move"). The request is another line in the
+    lock file, for which even a full filesystem has room. It names the job, because the lock may
+    have changed hands meanwhile.
     """
     if (job := job or holder(folder)) and not asked_to_end(folder):
         with files.opened(_path(folder), "append") as stream:
@@ -150,13 +155,13 @@ def ask_to_end(folder: str, reason: str, job: str = "") -> None:
 
 
 def asked_to_end(folder: str) -> str:
-    """Return the reason of ``ask_to_end``, if it was called for the job that has the lock."""
+    """Return the reason if the lock's holder has been asked to cancel, else an empty string."""
     job, *lines = (files.read(_path(folder)) or "").split("\n")
     reasons = (line.partition("\t")[2] for line in lines if line.startswith(f"{job}\t"))
     return printable.line(next(reasons, ""))
 
 
-def _take(descriptor: int, kind: int = fcntl.LOCK_EX) -> bool:
+def _try_flock(descriptor: int, kind: int = fcntl.LOCK_EX) -> bool:
     try:
         fcntl.flock(descriptor, kind | fcntl.LOCK_NB)
     except BlockingIOError:

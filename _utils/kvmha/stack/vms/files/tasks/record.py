@@ -1,4 +1,4 @@
-"""The record of a task, which all nodes can read."""
+"""The record of a long-running task on a VM, such as a backup, which all nodes can read."""
 
 from __future__ import annotations
 
@@ -10,21 +10,22 @@ from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import DEPLOY, Plan
 from kvmha.stack.history.caller import started_by
 
+# A "proof" is a restore test: it boots a backup without a network.
 BACKUP, PROOF, RESTORE, IMPORT = "backup", "proof", "restore", "import"
 MERGE, DISK_MOVE, ADOPTION = "merge", "disk move", "adoption"
 INSTALLATION, CLONE = "installation", "clone"
 KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION, INSTALLATION, CLONE)
-GIVING_WAY = (BACKUP, PROOF)  # the schedule repeats them
+GIVING_WAY = (BACKUP, PROOF)  # other jobs cancel these; the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
 
 
 @immutable
 class TaskRecord:
-    """The latest task of its ``kind`` on ``vm``, at ``percent`` of its ``stage``.
+    """The state and progress of the latest task of one ``kind`` (such as a backup) on a VM.
 
-    ``subject`` is the backup, snapshot or disk that it is about. ``outcome`` is its result or its
-    error. Times are epoch seconds.
+    ``percent`` is the progress of the current ``stage``. ``subject`` is the backup, snapshot or
+    disk concerned. ``outcome`` is the result or the error. Times are epoch seconds.
     """
 
     vm: str
@@ -41,12 +42,12 @@ class TaskRecord:
 
     @property
     def job(self) -> str:
-        """Its name in the VM's lock: "a backup on ha-host1"."""
+        """The task's name in the VM's lock file: "a backup on ha-host1"."""
         return f"{_with_article(self.kind)} on {self.node}"
 
     @property
     def next_step(self) -> str:
-        """The advice after an interruption."""
+        """The advice on how to continue after this task was interrupted."""
         steps = {
             BACKUP: f"to repeat it: salt-run kvmha.backup_vm {self.vm}",
             PROOF: f"to repeat it: salt-run kvmha.prove_backup {self.vm}",
@@ -60,22 +61,22 @@ class TaskRecord:
 
 
 def is_task(job: str) -> bool:
-    """Return True if the holder of a VM's lock may take hours, and can be cancelled."""
+    """Return True if the lock holder ``job`` is a long-running task, which can be cancelled."""
     return job.partition(" on ")[0] in map(_with_article, KINDS)
 
 
 def gives_way(job: str) -> bool:
-    """Return True if the holder of a VM's lock is cancelled for other jobs."""
+    """Return True if ``job`` is a backup or restore test, which other jobs may cancel."""
     return job.partition(" on ")[0] in map(_with_article, GIVING_WAY)
 
 
 def is_blocking(job: str) -> bool:
-    """Return True if the holder of a VM's lock may take hours, and does not give way."""
+    """Return True if ``job`` is a long-running task that other jobs do not cancel."""
     return is_task(job) and not gives_way(job)
 
 
 def is_installation(job: str) -> bool:
-    """Return True if the holder of a VM's lock runs its installer."""
+    """Return True if the lock holder ``job`` is the VM's installation."""
     return job.partition(" on ")[0] == _with_article(INSTALLATION)
 
 
@@ -97,7 +98,10 @@ def _with_article(kind: str) -> str:
 
 
 def under_tasks(plan: Plan, job_of: Callable[[str], str]) -> Iterator[Problem]:
-    """Yield the VMs that ``plan`` would start, stop or move during a task that cannot give way."""
+    """Yield a problem for each VM that ``plan`` starts, stops or moves during a blocking task.
+
+    ``job_of`` returns the holder of a VM's lock.
+    """
     placed = (name for name, (_, after) in plan.placement.items() if after)
     for vm in sorted({*plan.interrupted, *(vm_name_of(it) for it in placed if is_vm_resource(it))}):
         if is_blocking(job := job_of(vm)):

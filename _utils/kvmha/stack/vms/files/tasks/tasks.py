@@ -1,4 +1,4 @@
-"""A task while it runs. It holds its VM's lock and no other. See ADR 72."""
+"""Runs a long task on a VM, and records its progress. It locks only that VM. See ADR 72."""
 
 from __future__ import annotations
 
@@ -40,11 +40,14 @@ _ON_FAILURE: ContextVar[Callable[[TaskRecord], None]] = ContextVar(
 
 
 class Cancelled(Refused):
-    """A person or another job has ended the task. That is no failure."""
+    """A user or another job has cancelled the task. This does not count as a failure."""
 
 
 class Task:
-    """The work calls ``advance`` or ``check`` about every second; these raise to end it."""
+    """A running task on a VM: records its progress, and notices its cancellation.
+
+    The work must call ``advance`` or ``check`` about every second; these raise to abort it.
+    """
 
     def __init__(self, folder: str, record: TaskRecord, tell: Callable[[str], None]) -> None:
         self.record, self._folder, self._tell = record, folder, tell
@@ -54,9 +57,9 @@ class Task:
         self._checked = 0.0
 
     def advance(self, stage: str, done: int = 0, total: int = 0) -> None:
-        """Say how far ``stage`` ("copying vda") is, in any unit; then ``check``.
+        """Report the progress of ``stage`` ("copying vda") in any unit, then call ``check``.
 
-        Raises TimedOut if that has been the same for too long.
+        Raises TimedOut if there has been no progress for STALL_SECONDS.
         """
         now = time.monotonic()
         if (stage, done) != self._position:
@@ -66,12 +69,12 @@ class Task:
         self._show(stage, min(100 * done // total, 100) if total else 0)
 
     def report(self, stage: str, percent: int = 0) -> None:
-        """Like ``advance``, for work that has a limit of its own, such as ``Runner.follow``."""
+        """Report progress in percent, for work with its own timeout, such as ``Runner.follow``."""
         self._advanced = time.monotonic()
         self._show(stage, percent)
 
     def enter(self, stage: str) -> None:
-        """Begin a short stage that must not be left out, even if the task was cancelled."""
+        """Report the start of ``stage`` without checking for a cancellation."""
         self.write(replace(self.record, stage=stage, percent=0))
         self._tell(f"{self.record.vm}: {stage}")
 
@@ -86,19 +89,19 @@ class Task:
         self.check()
 
     def check(self) -> None:
-        """Raise Cancelled, or the error of a guard, if the task must end."""
+        """Raise Cancelled if the task was cancelled, then run the checks from ``guarded``."""
         if (now := time.monotonic()) < self._checked + _CHECK_SECONDS:
             return
         self._checked = now
         asked = lock.asked_to_end(self._folder) if self._may_cancel else ""
-        if reason := _ended_since(self.record.began) or asked:
+        if reason := _end_all_reason(self.record.began) or asked:
             raise Cancelled(f"the {self.record.kind} of {self.record.vm} was cancelled {reason}")
         for guard in self._guards:
             guard()
 
     @contextmanager
     def guarded(self, guard: Callable[[], None]) -> Iterator[None]:
-        """Let ``check`` call ``guard`` during the block."""
+        """Have each ``check`` in the block call ``guard``, which may raise to abort the task."""
         self._guards.append(guard)
         try:
             yield
@@ -107,13 +110,16 @@ class Task:
 
     @contextmanager
     def keeping_room(self, *folders: str | Path) -> Iterator[None]:
-        """End the task if one of ``folders`` is down to its reserve during the block."""
+        """Abort the task if free space in one of ``folders`` falls to the reserve in the block."""
         with self.guarded(lambda: room.keep_reserve(folders)):
             yield
 
     @contextmanager
     def not_cancelled(self) -> Iterator[None]:
-        """Ignore cancellations, except ``end_all``, where they would leave the VM unusable."""
+        """Ignore cancellations during a block where they would leave the VM unusable.
+
+        A cancellation by ``end_all`` still takes effect.
+        """
         self._checked = 0.0
         self.check()
         before, self._may_cancel = self._may_cancel, False
@@ -123,16 +129,16 @@ class Task:
             self._may_cancel = before
 
     def apart(self, work: Callable[[Advance], R], place: str | Path) -> R:
-        """Do ``work`` on the storage ``place``, which may hang: see ``in_child``."""
+        """Run ``work`` in a child process, as the storage ``place`` may hang: see ``in_child``."""
         self._advanced = time.monotonic()
         return in_child(work, place, STALL_SECONDS, on_advance=self.advance, on_tick=self.check)
 
     def conclude(self, outcome: str) -> None:
-        """Give the result that is listed when the task has ended."""
+        """Set the result text that is listed once the task has ended."""
         self.record = replace(self.record, outcome=outcome)
 
     def write(self, record: TaskRecord) -> None:
-        """Replace the record. A full filesystem does not end the task that may make room."""
+        """Store the task's record. Errors are ignored: the task may be freeing a full disk."""
         self.record = record
         with suppress(KvmhaError, OSError):
             files.write(_path(self._folder, record.kind), records.text_of(record))
@@ -142,11 +148,14 @@ class Task:
 def running(
     folder: str, kind: str, node: str, tell: Callable[[str], None], subject: str = ""
 ) -> Iterator[Task]:
-    """Lock the VM of ``folder``, which need not exist, and record how the block ends."""
+    """Run the block as a task: lock the VM, yield the Task, and record how it ends.
+
+    The VM's ``folder`` need not exist.
+    """
     record = TaskRecord(
         Path(folder).name, kind, node, time.time(), subject, user=caller.current().user
     )
-    if kind in GIVING_WAY and (reason := _ended_since(record.began - _LEAVING_SECONDS)):
+    if kind in GIVING_WAY and (reason := _end_all_reason(record.began - _LEAVING_SECONDS)):
         text = f"the tasks on {node} have just been cancelled {reason}"
         raise Refused(text, hint=f"repeat the {kind} in five minutes")
     title = " ".join(filter(None, (kind, subject, f"of {record.vm} on {node}")))
@@ -179,7 +188,7 @@ def watched(on_failure: Callable[[TaskRecord], None]) -> Iterator[None]:
 
 
 def end_all(reason: str) -> None:
-    """Cancel the tasks of this node, which is about to unmount; for a while, no backup begins.
+    """Cancel all tasks of this node before it unmounts, and refuse new backups for five minutes.
 
     This touches no cluster storage, which blocks without quorum.
     """
@@ -187,11 +196,11 @@ def end_all(reason: str) -> None:
 
 
 def admit() -> None:
-    """Undo ``end_all`` for new backups."""
+    """Allow backups and restore tests on this node again, after ``end_all``."""
     files.remove(_LEAVING)
 
 
-def _ended_since(moment: float) -> str:
+def _end_all_reason(moment: float) -> str:
     with suppress(OSError):
         if _LEAVING.stat().st_mtime >= moment:
             return files.read(_LEAVING) or ""
@@ -199,7 +208,7 @@ def _ended_since(moment: float) -> str:
 
 
 def listed(mount: str) -> Iterator[TaskRecord]:
-    """Yield the tasks on a filesystem; one that has lost its lock is interrupted."""
+    """Yield the task records on a filesystem. A running one without its lock is "interrupted"."""
     for path in sorted(Path(mount, _RECORDS).glob("*.json")):
         record = _read(path)
         if record and record.state == RUNNING:
