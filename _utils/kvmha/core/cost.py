@@ -12,14 +12,14 @@ _started = 0
 
 
 def program_started() -> None:
-    """Count a program; for the one place that starts any."""
+    """Add one to this process's count of started programs. ``Runner`` calls this."""
     global _started  # noqa: PLW0603 - the count is this process's own
     _started += 1
 
 
 @immutable
 class Cost:
-    """Seconds and programs."""
+    """The elapsed time of a call, and the number of programs that it started."""
 
     seconds: float = 0.0
     programs: int = 0
@@ -28,7 +28,7 @@ class Cost:
         return Cost(round(self.seconds + other.seconds, 3), self.programs + other.programs)
 
     def text(self) -> str:
-        """Return it for a person: ``0.12 s, 4 programs``."""
+        """Format the cost for display: ``0.12 s, 4 programs``."""
         programs = f", {counted(self.programs, 'program')}" if self.programs else ""
         return f"{self.seconds:.2f} s{programs}"
 

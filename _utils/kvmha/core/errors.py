@@ -1,4 +1,4 @@
-"""kvmha's errors, each with its place, its reason and the next step."""
+"""kvmha's errors and findings, each with its location, its reason and a hint for the next step."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from kvmha.core import printable
 from kvmha.core.immutable import immutable
 
 _URL = re.compile(r"\b\w+://\S+")
-# Up to the last @ where a password has a slash in it: what follows the first colon is no port.
+# The login in a URL. A password may contain a slash: if the text after the first colon is not a
+# port, match up to the last @.
 _LOGIN = re.compile(r"(?<=://)([^/\s]*@|[^/:\[\s]*:(?!\d*(/|$))\S*@)")
 _QUERY = re.compile(r"\?.+")  # signed links have their key there
 _UNEXPECTED = (
@@ -36,11 +37,12 @@ def shown_urls(text: str) -> str:
 
 @immutable
 class Problem:
-    """Something wrong, or worth knowing, in an input or a cluster; the text is for people alone.
+    """An error or warning about an input or a cluster.
 
-    ``place`` is a key (``nodes[2].id``) or the affected node, ``message`` has the expected and the
-    actual value, ``hint`` the next step. Programs decide by ``place`` and by ``code``, a stable
-    name (``NODE_ID_DUPLICATE``). ``resource`` is that of a VM or address, if nothing else suffers.
+    ``place`` is a pillar key (``nodes[2].id``) or the affected node, ``message`` has the expected
+    and the actual value, ``hint`` the next step. The texts are only for people: programs use
+    ``place`` and ``code``, a stable name (``NODE_ID_DUPLICATE``). ``resource`` is the Pacemaker
+    resource of a VM or IP address, if the problem affects nothing else.
     """
 
     place: str
@@ -50,7 +52,7 @@ class Problem:
     resource: str = ""
 
     def text(self) -> str:
-        """Return the problem without its code."""
+        """Format the problem as ``place: message (hint: ...)``, without its code."""
         place = f"{self.place}: " if self.place else ""
         hint = f" (hint: {self.hint})" if self.hint else ""
         return f"{place}{self.message}{hint}"
@@ -61,7 +63,7 @@ class Problem:
 
 
 def texts(problems: Iterable[Problem]) -> list[str]:
-    """Return ``problems`` as a person reads them."""
+    """Format each of ``problems`` for display, without its code."""
     return [problem.text() for problem in problems]
 
 
@@ -79,7 +81,7 @@ class KvmhaError(Exception):
 
 
 def of_system(error: OSError) -> KvmhaError:
-    """Return an error of the operating system with its path, and the command that shows why."""
+    """Convert an OSError to a KvmhaError that names the path and a diagnostic command."""
     if isinstance(error, KvmhaError):
         return error
     path = str(error.filename or "")
@@ -96,7 +98,7 @@ def of_system(error: OSError) -> KvmhaError:
 
 
 class InvalidInput(KvmhaError):
-    """An input with mistakes: all of them at once, in ``problems``."""
+    """An input is invalid; ``problems`` lists all its errors."""
 
     def __init__(self, source: str, problems: Iterable[Problem]) -> None:
         self.problems = tuple(problems)
@@ -106,7 +108,7 @@ class InvalidInput(KvmhaError):
 
 
 class CommandFailed(KvmhaError):
-    """A program ended with an exit code that was not expected."""
+    """A program exited with an unexpected code, or timed out (``returncode`` is None)."""
 
     def __init__(
         self, argv: Sequence[str], returncode: int | None, output: str, *, hint: str = ""
@@ -120,7 +122,7 @@ class CommandFailed(KvmhaError):
 
 
 class Refused(KvmhaError):
-    """A change that is not done without consent."""
+    """A change was refused, for example because it needs the user's consent."""
 
 
 class UnsafePath(KvmhaError, OSError):
@@ -129,7 +131,7 @@ class UnsafePath(KvmhaError, OSError):
     def __init__(self, path: object, why: str) -> None:
         hint = "replace it with a regular file or directory owned by root"
         super().__init__(f"{path} {why}: not touched", hint=hint)
-        self.strerror = f"it {why}"  # beside a path, as the system says its own
+        self.strerror = f"it {why}"  # shown after a path, like the system's own errors
 
 
 class StalePlan(KvmhaError):
@@ -141,7 +143,7 @@ class TimedOut(KvmhaError):
 
 
 def refuse_options(given: Mapping[str, Any]) -> None:
-    """Raise KvmhaError for a text that a program would take for an option of its own."""
+    """Raise KvmhaError for an argument with a leading hyphen, which looks like an option."""
     for key, value in given.items():
         if key.startswith("__") or key == "seconds":  # Salt's own; and a time, such as -90s
             continue
@@ -155,7 +157,7 @@ def refuse_options(given: Mapping[str, Any]) -> None:
 
 @contextmanager
 def output_of(program: str) -> Iterator[None]:
-    """Decorate a parser: a missing field, or a value of another type, becomes a KvmhaError."""
+    """Decorate a parser of ``program``'s output so that malformed output raises KvmhaError."""
     try:
         yield
     except _UNEXPECTED as error:

@@ -1,10 +1,10 @@
-"""Files, read whole, and the only code that creates or changes them.
+"""Safe file access: reading whole files, and the only code that creates or changes files.
 
-Most of it runs as root, some of it in folders that belong to another user (Salt's cache, the
-folder of node_exporter). So a path is walked once, and everything after that happens on
-descriptors; a new file gets owner and mode before its content; a symbolic link is followed only
-where it and its folder belong to root or to the user we run as, and UnsafePath is raised where one
-does not. tests/checkout/test_writers.py keeps other ways of writing out of the code.
+Most of it runs as root, some of it in folders that belong to another user (Salt's cache, the folder
+of node_exporter). So a path is resolved once, and everything after that uses descriptors. A new
+file gets its owner and mode before its content. A symbolic link is followed only if it and its
+folder belong to root or to the user we run as; otherwise UnsafePath is raised.
+tests/checkout/test_writers.py keeps other ways of writing out of the code.
 """
 
 from __future__ import annotations
@@ -51,16 +51,16 @@ class LinkFree(PosixPath):
 
 
 def below(root: Path, path: str) -> Path:
-    """Return the absolute ``path`` in the system whose root is ``root``; tests have their own."""
+    """Return the absolute ``path`` relocated under ``root``, which is ``/`` except in tests."""
     return root / path.lstrip("/")
 
 
 def read(path: str | Path, limit: Limit = FILE) -> str | None:
-    """Return the text of ``path``, or None when there is no such file.
+    """Return the text of ``path``, or None if there is no such file.
 
-    Raises UnsafePath where another user could have another file read in its place: by a symbolic
-    link, or by a second name in a folder that is not ours alone. Bytes that are no UTF-8, as in
-    old comments, are ``surrogateescape``d; ``write`` undoes it. KvmhaError past ``limit``.
+    Raises UnsafePath if another user could redirect the read with a symbolic link, or with a hard
+    link in a shared folder. Raises KvmhaError if the file exceeds ``limit``. Bytes that are not
+    UTF-8, as in old comments, are decoded with ``surrogateescape``; ``write`` restores them.
     """
     try:
         with io.TextIOWrapper(reading(path), "utf-8", errors="surrogateescape") as stream:
@@ -78,7 +78,7 @@ def read_bytes(path: str | Path, limit: Limit) -> bytes | None:
 
 
 def content(stream: IO[bytes], name: str | Path, limit: Limit) -> bytes:
-    """Return all of an open file, pipe or archive; raise KvmhaError if it is past ``limit``."""
+    """Read an open file, pipe or archive to its end; raise KvmhaError if it exceeds ``limit``."""
     limit.check(os.fstat(stream.fileno()).st_size, name)
     data = stream.read(limit.most + 1)
     limit.check(len(data), name)
@@ -95,20 +95,22 @@ def reading(path: str | Path) -> BinaryIO:
 
 
 def trusted(path: str | Path) -> BinaryIO:
-    """Open a file or block device as ``reading`` does, but refuse one that others can write.
+    """Open a file or block device like ``reading``, but refuse a file that others can write to.
 
-    For content that is judged before it is used: in between its owner could exchange it.
+    Use this for content that is checked before it is used: another user could change it in between.
     """
     handle = _readable(path, device=True)
     status = os.fstat(handle)
-    if stat.S_ISREG(status.st_mode) and (status.st_uid not in _trusted() or status.st_mode & 0o022):
+    if stat.S_ISREG(status.st_mode) and (
+        status.st_uid not in _trusted_uids() or status.st_mode & 0o022
+    ):
         os.close(handle)
         raise UnsafePath(path, "is writable by another user")
     return os.fdopen(handle, "rb")
 
 
 def is_open(path: str | Path) -> bool:
-    """Tell whether others than its owner may read the file ``path``; False without one."""
+    """Return True if group or others may read the file ``path``; False if it does not exist."""
     try:
         with reading(path) as stream:
             return bool(os.fstat(stream.fileno()).st_mode & 0o044)
@@ -124,20 +126,22 @@ def write(path: str | Path, text: str | bytes, *, mode: int | None = None, owner
 
 
 def copy(source: str | Path, path: str | Path, *, mode: int | None = None) -> None:
-    """Replace ``path`` by the content of ``source``, with the care of ``read`` and ``write``."""
+    """Copy ``source`` to ``path`` atomically, with the checks of ``read`` and ``write``."""
     with reading(source) as reader, replacing(path, mode=mode) as writer:
         shutil.copyfileobj(reader, writer, 1024**2)
 
 
 @contextmanager
 def replacing(path: str | Path, *, mode: int | None = None, owner: str = "") -> Iterator[BinaryIO]:
-    """Yield a stream for the new content of ``path``, which appears whole at the end or never.
+    """Yield a stream whose content replaces ``path`` atomically if the block succeeds.
 
-    Without ``mode`` the replaced file's mode and owner are kept; a new file gets 0644. With
-    ``mode`` the file belongs to the user ``owner``, by default to the one we run as: a file
-    that somebody else put there gives them no access to our content. Missing folders are made.
-    A symbolic link at ``path`` is replaced, not followed. SELinux's label of a trusted user's file
-    is kept: services may read only files with theirs, and a new file gets that of its folder.
+    Without ``mode``, the replaced file's mode and owner are kept; a new file gets 0644. With
+    ``mode``, the file belongs to the user ``owner``, by default to the one we run as, so that
+    nobody gains access by creating the file first. Missing folders are created. A symbolic link at
+    ``path`` is replaced, not followed.
+
+    The SELinux label is kept if the old file belongs to root or to us: services can read only files
+    with the right label, and a new file would get the label of its folder.
     """
     with _changing(path, make=0o755) as (folder, name):
         replaced = _regular(name, folder)
@@ -147,12 +151,12 @@ def replacing(path: str | Path, *, mode: int | None = None, owner: str = "") -> 
         try:
             with os.fdopen(handle, "wb") as stream:
                 if owner:
-                    _give(handle, owner)
+                    _chown(handle, owner)
                 elif old and os.geteuid() == 0:
                     os.fchown(handle, old.st_uid, old.st_gid)
                 new_mode = 0o644 if mode is None else mode
                 os.fchmod(handle, stat.S_IMODE(old.st_mode) if old else new_mode)
-                if replaced and replaced.st_uid in _trusted():
+                if replaced and replaced.st_uid in _trusted_uids():
                     _copy_label(f"/proc/self/fd/{folder}/{name}", handle)
                 elif str(path).startswith("/etc/"):  # a policy may take it for a run-time file
                     _copy_label(f"/proc/self/fd/{folder}/.", handle)
@@ -170,14 +174,14 @@ def replacing(path: str | Path, *, mode: int | None = None, owner: str = "") -> 
 def opened(path: str | Path, how: str, *, mode: int = 0o600) -> BinaryIO:
     """Open a file to write in place: a log, a lock, a disk image.
 
-    ``how`` is ``append`` (made when missing), ``create`` (fails when there is one) or ``update``
-    (fails when there is none). ``mode`` is that of a new file. Raises UnsafePath for a
-    symbolic link, a file of another user, one with a second name, and any irregular file.
+    ``how`` is ``append`` (creates a missing file), ``create`` (fails if it exists) or ``update``
+    (fails if it is missing). ``mode`` applies to a new file. Raises UnsafePath for a symbolic link,
+    another user's file, a file with a hard link, and anything but a regular file.
     """
     with _changing(path) as (folder, name):
         handle = os.open(name, _FLAGS[how] | _FILE, mode, dir_fd=folder)
         status = os.fstat(handle)
-        ours = status.st_uid in _trusted() and status.st_nlink == 1
+        ours = status.st_uid in _trusted_uids() and status.st_nlink == 1
         if not stat.S_ISREG(status.st_mode) or not ours:
             os.close(handle)
             raise UnsafePath(path, "is not a regular file owned by this user")
@@ -186,13 +190,13 @@ def opened(path: str | Path, how: str, *, mode: int = 0o600) -> BinaryIO:
 
 
 def resize(path: str | Path, size: int) -> None:
-    """Cut or extend a file of ours to ``size`` bytes; the added bytes are zeros."""
+    """Truncate or extend a file that we own to ``size`` bytes; the added bytes are zeros."""
     with opened(path, "update") as stream:
         stream.truncate(size)
 
 
 def set_value(path: str | Path, value: str) -> None:
-    """Write one value to a file of the kernel, below /sys or /proc; it is never created."""
+    """Write one value to an existing kernel file below /sys or /proc."""
     with _changing(path) as (folder, name):
         handle = os.open(name, os.O_WRONLY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=folder)
         with os.fdopen(handle, "wb", buffering=0) as stream:
@@ -215,31 +219,31 @@ def require_private(path: str | Path) -> None:
         os.close(handle)
     if (
         not stat.S_ISDIR(status.st_mode)
-        or status.st_uid not in _trusted()
+        or status.st_uid not in _trusted_uids()
         or status.st_mode & 0o022
     ):
         raise UnsafePath(path, "is not a private directory of this user")
 
 
 def make_private(path: str | Path) -> None:
-    """Let only its owner read and write a file of ours that a program has made."""
+    """Set mode 0600 on a file that we own, such as one that another program created."""
     with opened(path, "update") as stream:
         os.fchmod(stream.fileno(), 0o600)
 
 
 def give(path: str | Path, owner: str) -> None:
-    """Make the file or folder ``path`` belong to the user ``owner``."""
+    """Change the owner of the file or folder ``path`` to the user ``owner``."""
     with _changing(path) as (folder, name):
         handle = os.open(name, os.O_RDONLY | _FILE, dir_fd=folder)
         try:
             if os.fstat(handle).st_uid != pwd.getpwnam(owner).pw_uid:
-                _give(handle, owner)
+                _chown(handle, owner)
         finally:
             os.close(handle)
 
 
 def label(path: str | Path) -> str:
-    """Return the SELinux label of ``path``, not of a link's target; nothing if it has none."""
+    """Return the SELinux label of ``path``, not of a link's target; empty if it has none."""
     try:
         return os.getxattr(path, _LABEL, follow_symlinks=False).rstrip(b"\0").decode()
     except OSError as error:
@@ -276,7 +280,7 @@ def link(target: str | Path, path: str | Path) -> None:
 
 
 def rename(old: str | Path, new: str | Path, *, replace: bool = True) -> None:
-    """Give a file another name, durably; without ``replace`` FileExistsError for a taken one."""
+    """Rename a file durably. Without ``replace``, raise FileExistsError if ``new`` exists."""
     with _changing(old) as (source, before), _changing(new) as (folder, name):
         if replace:
             os.rename(before, name, src_dir_fd=source, dst_dir_fd=folder)
@@ -287,13 +291,13 @@ def rename(old: str | Path, new: str | Path, *, replace: bool = True) -> None:
 
 
 def remove(path: str | Path) -> None:
-    """Remove a file or a symbolic link; none is fine."""
+    """Remove a file or a symbolic link, if it exists."""
     with suppress(FileNotFoundError), _changing(path) as (folder, name):
         os.unlink(name, dir_fd=folder)
 
 
 def remove_folder(path: str | Path) -> None:
-    """Remove a folder with all that is in it; none is fine. No link in it is followed."""
+    """Remove a folder recursively, if it exists. Symbolic links in it are not followed."""
     with suppress(FileNotFoundError), _changing(path) as (folder, name):
         shutil.rmtree(f"/proc/self/fd/{folder}/{name}")
 
@@ -331,7 +335,7 @@ def _refuse_if_read_only(path: str | Path) -> None:
 def _changing(
     path: str | Path, *, make: int | None = None
 ) -> AbstractContextManager[tuple[int, str]]:
-    """Return ``_parent`` for a change of ``path``."""
+    """Open the folder of ``path`` like ``_parent``, unless a read-only call forbids the change."""
     _refuse_if_read_only(path)
     return _parent(path, make=make)
 
@@ -354,16 +358,16 @@ def _parent(path: str | Path, *, make: int | None = None) -> Iterator[tuple[int,
 
 
 def _readable(path: str | Path, *, device: bool = False) -> int:
-    """Open a file, or a block device too, to read it, over symbolic links that are ours."""
+    """Open a file (with ``device``, also a block device), following only trusted symlinks."""
     here = path
     for _ in range(_MAX_LINKS):
         with _parent(here) as (folder, name):
             status = os.stat(name, dir_fd=folder, follow_symlinks=False)
             if not stat.S_ISLNK(status.st_mode):
-                return _opened_plain(path, name, folder, device)
+                return _open_regular(path, name, folder, device)
             if isinstance(path, LinkFree):
                 raise UnsafePath(path, "is a symbolic link")
-            if {status.st_uid, os.fstat(folder).st_uid} - _trusted():
+            if {status.st_uid, os.fstat(folder).st_uid} - _trusted_uids():
                 raise UnsafePath(
                     path, f"is, or leads to, {here}, a symbolic link owned by another user"
                 )
@@ -371,11 +375,11 @@ def _readable(path: str | Path, *, device: bool = False) -> int:
     raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), str(path))
 
 
-def _opened_plain(path: str | Path, name: str, folder: int, device: bool) -> int:
+def _open_regular(path: str | Path, name: str, folder: int, device: bool) -> int:
     handle = os.open(name, os.O_RDONLY | _FILE, dir_fd=folder)
     status, above = os.fstat(handle), os.fstat(folder)
     # A folder's owner gains nothing by linking his own file, as Pacemaker does at each CIB write.
-    is_shared = above.st_uid not in {*_trusted(), status.st_uid} or above.st_mode & 0o022
+    is_shared = above.st_uid not in {*_trusted_uids(), status.st_uid} or above.st_mode & 0o022
     is_wanted = stat.S_ISREG(status.st_mode) or (device and stat.S_ISBLK(status.st_mode))
     why = "" if is_wanted else "is not a regular file"
     if is_shared and status.st_nlink > 1:
@@ -387,7 +391,7 @@ def _opened_plain(path: str | Path, name: str, folder: int, device: bool) -> int
 
 
 def _walk(path: str | Path, *, make: int | None = None, owner: str = "") -> int:
-    """Open a folder, name by name; make those that are missing with the mode ``make``."""
+    """Open a folder, one path component at a time; create missing ones with the mode ``make``."""
     absolute = str(path) if str(path).startswith("/") else f"{Path.cwd()}/{path}"
     names = [name for name in reversed(absolute.split("/")) if name]
     here, links = os.open("/", _PATH), 0
@@ -407,7 +411,7 @@ def _walk(path: str | Path, *, make: int | None = None, owner: str = "") -> int:
                 os.close(below)
                 if isinstance(path, LinkFree):
                     raise UnsafePath(path, f"passes through {name}, a symbolic link")
-                if {status.st_uid, os.fstat(here).st_uid} - _trusted() or links > _MAX_LINKS:
+                if {status.st_uid, os.fstat(here).st_uid} - _trusted_uids() or links > _MAX_LINKS:
                     raise UnsafePath(
                         path, f"passes through {name}, a symbolic link owned by another user"
                     )
@@ -431,7 +435,7 @@ def _make(name: str, folder: int, mode: int, owner: str) -> int:
             if os.fstat(made).st_uid == os.geteuid():
                 os.fchmod(made, mode)
                 if owner:
-                    _give(made, owner)
+                    _chown(made, owner)
         finally:
             os.close(made)
     return os.open(name, _PATH, dir_fd=folder)
@@ -448,15 +452,16 @@ def _regular(name: str, folder: int) -> os.stat_result | None:
 def _copy_label(path: str, handle: int) -> None:
     """Give the new file ``handle`` the SELinux label of ``path``.
 
-    There may be none; and while SELinux is off, old labels are still there, for root alone to copy.
+    Errors are ignored: there may be no label, and while SELinux is off, only root can copy the old
+    labels that remain.
     """
     with suppress(OSError):
         os.setxattr(handle, _LABEL, os.getxattr(path, _LABEL, follow_symlinks=False))
 
 
-def _give(handle: int, owner: str) -> None:
+def _chown(handle: int, owner: str) -> None:
     os.fchown(handle, pwd.getpwnam(owner).pw_uid, -1)
 
 
-def _trusted() -> set[int]:
+def _trusted_uids() -> set[int]:
     return {0, os.geteuid()}

@@ -1,8 +1,8 @@
-"""The two caches that ``functools`` lacks. Callers must not modify a cached result.
+"""Two caches that ``functools`` lacks. Callers must not modify a cached result.
 
-``cached_query`` is for reading from the host. It caches only within ``query_cache``, a block that
-changes nothing, so the next plan and every change read again. ``derived`` is for pure functions of
-objects that cannot be hashed.
+``cached_query`` is for functions that read from the host. It caches only inside a ``query_cache``
+block, which must change nothing, so the next plan and every change read again. ``derived`` is for
+pure functions of objects that cannot be hashed.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _KEPT = 16
 _NEW_OBJECTS = 500_000
 
 
-class _Same:
+class _IdentityKey:
     """A key that compares by identity. It keeps its object alive, so that the ID is not reused."""
 
     __slots__ = ("value",)
@@ -33,16 +33,16 @@ class _Same:
         return id(self.value)
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Same) and other.value is self.value
+        return isinstance(other, _IdentityKey) and other.value is self.value
 
 
-def _key(value: Any) -> _Same | str:
-    return value if isinstance(value, str) else _Same(value)
+def _key(value: Any) -> _IdentityKey | str:
+    return value if isinstance(value, str) else _IdentityKey(value)
 
 
 @contextmanager
 def query_cache() -> Iterator[None]:
-    """Enable ``cached_query`` in a block that changes nothing, but not in its other threads."""
+    """Enable ``cached_query`` for this thread during a block that changes nothing on the host."""
     before = _SEEN.set({})
     try:
         yield
@@ -74,7 +74,7 @@ def derived(function: Callable[P, R]) -> Callable[P, R]:
     """Cache the latest results of a pure function of frozen objects, such as a ClusterSpec."""
 
     @functools.lru_cache(maxsize=_KEPT)
-    def result(*keys: _Same | str) -> R:
+    def result(*keys: _IdentityKey | str) -> R:
         args = (key if isinstance(key, str) else key.value for key in keys)
         return function(*args)  # type: ignore[call-arg, arg-type]
 
@@ -88,7 +88,7 @@ def derived(function: Callable[P, R]) -> Callable[P, R]:
 
 @contextmanager
 def seldom_collected() -> Iterator[None]:
-    """Collect garbage less often in a short block: each time searches all of Salt's objects."""
+    """Collect garbage less often during a short block: each run scans all of Salt's objects."""
     before = gc.get_threshold()[0]
     gc.set_threshold(_NEW_OBJECTS)
     try:

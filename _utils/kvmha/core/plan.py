@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, field, replace
 from typing import Any
 
-from kvmha.core.allowance import DEPLOY as DEPLOY  # noqa: PLC0414 - a word of every plan
+from kvmha.core.allowance import DEPLOY as DEPLOY  # noqa: PLC0414 - re-exported with the plan
 from kvmha.core.allowance import Allowance, AllowanceLike, permission
 from kvmha.core.change import Action as Action  # noqa: PLC0414
 from kvmha.core.change import Change as Change  # noqa: PLC0414
@@ -27,10 +27,10 @@ def differences(
     disruption: Disruption = Disruption.NONE,
     same: Callable[[str, Any, Any], bool] = lambda _key, old, new: bool(old == new),
 ) -> tuple[Change, ...]:
-    """Return the changes from ``current`` to the values in ``desired``; other keys are kept.
+    """Return the changes that give ``current`` the values in ``desired``; other keys are kept.
 
-    None is a value that is not to be there. Addresses are ``prefix`` and the key. ``same`` gets
-    key, old and new value where there are both, and tells whether they mean the same.
+    A desired value of None removes the key. The address of a change is ``prefix`` plus the key.
+    ``same(key, old, new)`` decides whether two values, neither of them None, are equivalent.
     """
     changes = []
     for key, new in desired.items():
@@ -47,14 +47,16 @@ Placement = tuple[tuple[str, ...], tuple[str, ...]]
 
 @immutable
 class Plan:
-    """An ordered list of changes; empty means that all is in the desired state.
+    """An ordered list of changes; empty means that everything is in the desired state.
 
-    ``base`` identifies the observed state, so that a plan made from something else has
-    another digest. The rest is for the reader and never part of the digest: ``notes``,
-    ``placement`` (where each resource that would move runs now, and where it would run),
-    ``impact``: sentences that name each host that is fenced and each VM that is away, and
-    ``pending``: the VMs that run on as they were and take a change when they next start.
-    ``advice`` are notes that the plan of a whole cluster and its report repeat.
+    ``base`` identifies the observed state, so that a plan made from another state has another
+    digest. The other fields are information for the user, and not part of the digest:
+
+    * ``notes``: remarks on the plan.
+    * ``placement``: the current and future nodes of each resource that would move.
+    * ``impact``: sentences that name each host that is fenced and each VM that has downtime.
+    * ``pending``: the VMs that keep running, and get a change at their next start.
+    * ``advice``: notes that are repeated in the plan of the whole cluster and in its report.
     """
 
     has_single_lines = True  # when a node has sent it: see ``serialize.load``
@@ -81,23 +83,26 @@ class Plan:
 
     @property
     def interrupted(self) -> tuple[str, ...]:
-        """The names of all that the changes stop or restart."""
+        """The names of the VMs, resources or nodes that the changes stop or restart."""
         costly = (change for change in self.changes if change.disruption > Disruption.RELOAD)
         return tuple(dict.fromkeys(name for change in costly for name in change.hits))
 
     def consequences(self) -> tuple[str, ...]:
-        """Return a sentence for each host and each VM that has to do with the changes."""
+        """Describe the effect on hosts and VMs in sentences, including pending restarts."""
         return (*self.impact, *map(at_next_start, self.pending))
 
     @property
     def digest(self) -> str:
-        """A name for exactly these changes from exactly this base."""
+        """A hash that identifies the changes and the state that they were planned from."""
         content = [self.base, [change_to_dict(change) for change in self.changes]]
         text = json.dumps(content, sort_keys=True, default=str)
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
     def refuse_above(self, allow: AllowanceLike, command: str = DEPLOY) -> None:
-        """Raise Refused when a change is more disruptive than ``allow``; ``command`` takes more."""
+        """Raise Refused if a change is more disruptive than ``allow`` permits.
+
+        The hint shows how to run ``command`` with the missing permission.
+        """
         limit = Allowance.from_pillar(allow)
         above = [change for change in self.changes if not limit.covers(change)]
         if above:
@@ -120,7 +125,7 @@ class Plan:
             )
 
     def refuse_stale(self, expect: str | None) -> None:
-        """Raise StalePlan unless this is the plan whose digest is ``expect``; None expects any.
+        """Raise StalePlan if the digest ``expect`` is given, and this plan has a different one.
 
         An empty plan is never stale: somebody else has made the changes.
         """
@@ -133,7 +138,7 @@ class Plan:
     def carry_out(self, expect: str | None, act: Callable[[], object]) -> Plan:
         """Call ``act``, which applies this plan, unless the plan is empty; return the plan.
 
-        Raises StalePlan, and does nothing, where ``refuse_stale`` refuses it.
+        Raises StalePlan first if the plan does not have the digest ``expect``.
         """
         self.refuse_stale(expect)
         if self:
@@ -141,7 +146,7 @@ class Plan:
         return self
 
     def text(self) -> str:
-        """Return the plan as lines for a person, notes last."""
+        """Format the plan for display: changes, then consequences, then notes."""
         lines = [change.text() for change in self.changes]
         lines += [f"=> {line}" for line in self.consequences()]
         lines += [f"# {note}" for note in (*self.notes, *self.advice) if note not in self.impact]
@@ -152,7 +157,7 @@ class Plan:
         return {change.address: {"old": change.old, "new": change.new} for change in self.changes}
 
     def to_dict(self) -> dict[str, Any]:
-        """Return the plain data that the modules return, and that ``from_dict`` reads."""
+        """Serialize the plan to the plain data that Salt modules return; see ``from_dict``."""
         return {
             "changes": [change_to_dict(change) for change in self.changes],
             "base": self.base,
@@ -208,7 +213,11 @@ class Plan:
 
 
 def at_next_start(vm: str, *, is_written: bool = False) -> str:
-    """Return the note for a VM that is ``pending``; a restart helps once all ``is_written``."""
+    """Return the note that changes to ``vm`` take effect at its next start.
+
+    Unless the changes are already applied (``is_written``), it advises a restart only after the
+    deployment.
+    """
     when = "to restart it" if is_written else "after the deployment"
     text = f"restart pending: the changes to {vm} take effect at its next start"
     return f"{text}; {when}: {restart_command(vm)}"
@@ -220,7 +229,7 @@ def restart_command(vm: str) -> str:
 
 
 def change_to_dict(change: Change) -> dict[str, Any]:
-    """Return plain data of ``change``, as ``Plan.to_dict`` has it."""
+    """Serialize ``change`` to plain data, for ``Plan.to_dict``."""
     data = asdict(change)
     data["action"] = change.action.value
     data["disruption"] = change.disruption.pillar_name

@@ -1,9 +1,9 @@
-"""Text from nodes, made harmless where it enters the master.
+"""Escaping of untrusted text from nodes where it enters the master, and text formatting.
 
-A node is not trusted by the master or by whoever reads its text: a control character moves the
-cursor or sets the title of a terminal, a bidirectional override makes a line read as another one,
-and some characters make a file that XML or YAML readers refuse. Such characters become visible
-escapes (``\\x1b``). The writers of HTML, XML and Prometheus add their own escaping.
+A node's text could attack the master or a reader: a control character moves the cursor or sets the
+title of a terminal, a bidirectional override disguises a line, and some characters make XML or YAML
+parsers reject a file. Such characters become visible escapes (``\\x1b``). The writers of HTML, XML
+and Prometheus add their own escaping.
 """
 
 from __future__ import annotations
@@ -15,14 +15,14 @@ _LAYOUT = "\n\t"
 
 
 def text(raw: str) -> str:
-    """Return ``raw`` with only line breaks, tabs and printable characters."""
+    """Escape all unprintable characters in ``raw``, except newlines and tabs."""
     if raw.isprintable():
         return raw
-    return "".join(map(_shown, raw))
+    return "".join(map(_escaped, raw))
 
 
 def line(raw: str) -> str:
-    """Return ``raw`` as one line: no node adds lines of its own to a list."""
+    """Escape ``raw`` and join its lines, so that a node cannot inject lines into the output."""
     return text(" ".join(raw.splitlines()))
 
 
@@ -38,18 +38,18 @@ def counted(number: int, noun: str) -> str:
 
 
 def some(names: Sequence[str], most: int) -> str:
-    """Return the first ``most`` of ``names``, and how many more there are."""
+    """List the first ``most`` of ``names`` and count the rest: ``a, b and 3 more``."""
     more = f" and {len(names) - most} more" if len(names) > most else ""
     return line(", ".join(names[:most]) + more)
 
 
 def data(value: Any, clean: Callable[[str], str] = text) -> Any:
-    """Return plain data with ``clean`` done to every text in it, keys included."""
+    """Return a copy of nested lists and dicts with ``clean`` applied to every string and key."""
     if isinstance(value, str):
         return clean(value)
     if isinstance(value, (list, tuple)):
         return [data(item, clean) for item in value]
-    if isinstance(value, (dict, Mapping)):  # the first is much faster to tell
+    if isinstance(value, (dict, Mapping)):  # the first is much faster to check
         return {data(key, clean): data(item, clean) for key, item in value.items()}
     return value
 
@@ -69,7 +69,7 @@ def table(rows: Iterable[Sequence[str]], gap: str = "  ") -> list[str]:
     ]
 
 
-def _shown(character: str) -> str:
+def _escaped(character: str) -> str:
     if character.isprintable() or character in _LAYOUT:
         return character
     return character.encode("unicode_escape").decode("ascii")

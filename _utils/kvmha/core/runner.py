@@ -22,12 +22,12 @@ log = logging.getLogger(__name__)
 _NO_PROGRAM = 127
 _DYING_SECONDS = 1.0
 _IDLE_RATE = 4096  # bytes a second: the timers of an idle program read and write less
-_SAMPLES = 10  # of its traffic, within a time limit
+_SAMPLES = 10  # measurements of a program's I/O within one idle timeout
 _PROC = Path("/proc")
 _SBIN = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-# SUSE's venv-salt-minion leads its own Python to its own libraries. A fence agent is a program of
-# the host, and ends at once with those (https://github.com/openSUSE/salt/pull/379).
-_OF_SALT = frozenset({"LD_LIBRARY_PATH", "PYTHONHOME"})
+# SUSE's venv-salt-minion sets these for its own Python. A program of the host, such as a fence
+# agent, fails at once with them (https://github.com/openSUSE/salt/pull/379).
+_SALT_VARIABLES = frozenset({"LD_LIBRARY_PATH", "PYTHONHOME"})
 
 
 @immutable
@@ -47,7 +47,7 @@ class Result:
 
 
 class Runner:
-    """Runs programs and counts them (``started``)."""
+    """Runs external programs; ``started`` counts them."""
 
     cache_key = "runner"  # all runners get the same output: see ``memo.cached_query``
 
@@ -66,14 +66,15 @@ class Runner:
         prepare: Callable[[], None] | None = None,
         hint: str = "",
     ) -> Result:
-        """Run ``argv`` and return its Result.
+        """Run ``argv`` in the C locale and return its Result.
 
-        ``ok`` names the exit codes that are no error; None accepts any. ``stdin`` is text for
-        its standard input: the place for secrets, which never go into ``argv``. ``timeout``
-        is in seconds. The locale is C. The program gets our open files ``descriptors``, by the same
-        numbers. Raises CommandFailed for any other exit code, for a time-out and for a missing
-        program (exit code 127, with ``hint``). The fork calls ``prepare`` before it
-        becomes the program; that must take no lock, which another thread may have held.
+        ``ok`` lists the accepted exit codes; None accepts any. Pass secrets in ``stdin``, never in
+        ``argv``. ``timeout`` is in seconds. The program inherits the file ``descriptors``.
+        ``prepare`` runs in the child between fork and exec; it must take no lock, because another
+        thread may have held that at the fork.
+
+        Raises CommandFailed, with ``hint``, for any other exit code, a timeout, or a missing
+        program (exit code 127).
         """
         self.started += 1
         program_started()
@@ -98,9 +99,9 @@ class Runner:
         try:
             stdout, stderr = process.communicate(stdin, timeout)
         except subprocess.TimeoutExpired:
-            raise _late(process, argv, timeout, hint) from None
+            raise _timeout_error(process, argv, timeout, hint) from None
         finally:
-            _end(process)
+            _kill(process)
         seconds = time.monotonic() - began
         log.debug("%s -> %d in %.3f s", shlex.join(argv), process.returncode, seconds)
         result = Result(tuple(argv), process.returncode, stdout, stderr, seconds)
@@ -116,7 +117,7 @@ class Runner:
         timeout: float = 60.0,
         env: Mapping[str, str] | None = None,
     ) -> Result | None:
-        """Run ``argv`` as ``run`` does, by default with any exit code; None without the program."""
+        """Run ``argv``, by default accepting any exit code; None if the program is missing."""
         try:
             return self.run(argv, ok=ok, timeout=timeout, env=env)
         except CommandFailed as error:
@@ -137,12 +138,13 @@ class Runner:
     ) -> None:
         """Run ``argv`` and pass its output to ``on_output`` as it arrives.
 
-        ``on_output`` gets an empty text for each silent second, and may raise to end the program.
-        ``timeout`` limits the time in which it prints nothing, and it and its children do no I/O.
+        ``on_output`` gets an empty string for each silent second, and may raise to end the program.
+        ``timeout`` is an idle timeout: it expires when the program has printed nothing, and neither
+        it nor its children have done I/O, for that long. ``memory`` limits its address space, in
+        bytes; 0 is no limit. For the other arguments, see ``run``.
 
-        It ends with this process, however that ends: it must not still write while the next
-        run starts over. ``memory`` is the most that it may map, in bytes; 0 is no limit. It gets
-        our open files ``descriptors``, by the same numbers. For the rest, see ``run``.
+        The program is killed when this process ends, so that it cannot still be writing when the
+        next run starts over.
         """
         self.started += 1
         program_started()
@@ -164,17 +166,17 @@ class Runner:
         try:
             output = _read(process, on_output, timeout)
         except subprocess.TimeoutExpired:
-            raise _late(process, argv, timeout, hint) from None
+            raise _timeout_error(process, argv, timeout, hint) from None
         finally:
-            _end(process)
+            _kill(process)
         if process.returncode:
             raise CommandFailed(argv, process.returncode, output, hint=hint)
 
 
 def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], idle: float) -> str:
-    """Hand on the output until the program ends, and return its errors.
+    """Pass stdout to ``on_output`` until the program ends, and return its stderr.
 
-    Raises TimeoutExpired after ``idle`` seconds of rest.
+    Raises TimeoutExpired after ``idle`` seconds without output or I/O.
     """
     assert process.stdout is not None and process.stderr is not None
     errors = bytearray()
@@ -203,7 +205,7 @@ def _read(process: subprocess.Popen[bytes], on_output: Callable[[str], None], id
 
 
 def _next_chunks(selector: selectors.BaseSelector, seconds: float) -> dict[int, bytes]:
-    """Return the next bytes of each pipe that is ready in time. One that has ended is dropped."""
+    """Wait up to ``seconds`` and return new bytes by descriptor; unregister pipes at their EOF."""
     chunks = {key.fd: os.read(key.fd, 4096) for key, _ in selector.select(seconds)}
     for pipe, chunk in chunks.items():
         if not chunk:
@@ -214,7 +216,7 @@ def _next_chunks(selector: selectors.BaseSelector, seconds: float) -> dict[int, 
 def _traffic(pid: int) -> int:
     """Return the bytes that a process and its descendants have read and written.
 
-    Where the kernel does not count them, 1 % of a CPU stands for ``_IDLE_RATE``.
+    Without the kernel's I/O accounting, CPU time is used: 1 % of a CPU counts as ``_IDLE_RATE``.
     """
     stats = {}
     for folder in _PROC.iterdir():
@@ -231,10 +233,10 @@ def _traffic(pid: int) -> int:
     return total
 
 
-def _end(process: subprocess.Popen[Any]) -> None:
-    """Kill the program if it still runs, without waiting for ever as ``subprocess.run`` does.
+def _kill(process: subprocess.Popen[Any]) -> None:
+    """Kill the program if it still runs. Unlike ``subprocess.run``, wait only briefly for its end.
 
-    One that waits for a dead disk, or for a lock of DLM, takes no signal until it gets an answer.
+    A process that is blocked on a dead disk or a DLM lock ignores signals until the call returns.
     """
     process.kill()
     with suppress(subprocess.TimeoutExpired):
@@ -244,10 +246,10 @@ def _end(process: subprocess.Popen[Any]) -> None:
             stream.close()
 
 
-def _late(
+def _timeout_error(
     process: subprocess.Popen[Any], argv: Sequence[str], timeout: float, hint: str
 ) -> CommandFailed:
-    _end(process)
+    _kill(process)
     if process.returncode is None:
         text = f"blocked in the kernel after {timeout:g} s, and cannot be killed"
         hint = f"a disk or filesystem does not respond; see: dmesg; cat /proc/{process.pid}/stack"
@@ -258,5 +260,5 @@ def _late(
 
 def _host_environment() -> dict[str, str]:
     """Return the environment for programs of the host, which does not depend on how Salt runs."""
-    own = {name: value for name, value in os.environ.items() if name not in _OF_SALT}
+    own = {name: value for name, value in os.environ.items() if name not in _SALT_VARIABLES}
     return {**own, "LC_ALL": "C", "PATH": _SBIN}

@@ -1,4 +1,4 @@
-"""Frozen dataclasses as plain data and back: for files, returns and the event bus."""
+"""Conversion of frozen dataclasses to plain data and back, for files, job returns and events."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _UNKNOWN = "?"  # the only key of an ``Unknown``: no field, VM or node has this 
 
 
 def to_dict(value: Any) -> Any:
-    """Return ``value`` as dicts, lists and scalars: what JSON can hold."""
+    """Convert ``value`` to dicts, lists and scalars that JSON can hold."""
     if value is None or type(value) in _SCALARS:
         return value
     if isinstance(value, Unknown):
@@ -51,17 +51,17 @@ def to_dict(value: Any) -> Any:
 
 
 def _fields(value: Any) -> Any:
-    """A class with the attribute ``has_own_form`` has its own ``to_dict`` and ``from_dict``."""
+    """Convert a dataclass to a dict, with its own ``to_dict`` if it sets ``has_own_form``."""
     if hasattr(type(value), "has_own_form"):
         return value.to_dict()
     return {field.name: to_dict(getattr(value, field.name)) for field in dataclasses.fields(value)}
 
 
 def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
-    """Return ``data``, from ``to_dict``, as a ``cls``; keys it does not know are left out.
+    """Build the dataclass ``cls`` from the output of ``to_dict``, ignoring unknown keys.
 
-    ``parsed`` are fields that the caller has read itself. Raises TypeError when a key without a
-    default is missing, and for a value of another type.
+    ``parsed`` are fields that the caller has already converted. Raises TypeError if a field without
+    a default is missing, or a value has the wrong type.
     """
     if hasattr(cls, "has_own_form"):
         return typing.cast(T, typing.cast(Any, cls).from_dict(data))
@@ -89,9 +89,9 @@ def _hints(cls: Any) -> dict[str, Any]:
 
 
 def load(hint: Any, value: Any) -> Any:
-    """Return plain data as the type ``hint``; raise TypeError if it has another.
+    """Convert plain data to the type annotation ``hint``; raise TypeError if it does not match.
 
-    All texts in a dataclass with the attribute ``has_single_lines`` lose their line breaks.
+    In a dataclass that sets ``has_single_lines``, all strings lose their line breaks.
     """
     if hint in _SCALARS:
         if not isinstance(value, _SCALARS[hint]):
@@ -117,7 +117,7 @@ def load(hint: Any, value: Any) -> Any:
 
 
 def _one_of(hints: tuple[Any, ...], value: Any) -> Any:
-    """Read None, an ``Unknown``, or else the first of the other types."""
+    """Convert ``value`` to a union type: None, ``Unknown``, or else the first other member."""
     if value is None and types.NoneType in hints:
         return None
     if Unknown in hints and isinstance(value, Mapping) and value.keys() == {_UNKNOWN}:

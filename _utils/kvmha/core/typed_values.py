@@ -1,4 +1,4 @@
-"""Options with a type, as agents and Pacemaker's daemons describe them, and their values."""
+"""Types of agent parameters and Pacemaker options, and validation and comparison of values."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from kvmha.core import values
 from kvmha.core.errors import Problem
 from kvmha.core.immutable import immutable
 
-INFINITY = 1_000_000  # what Pacemaker calculates with for INFINITY (scores.h)
+INFINITY = 1_000_000  # Pacemaker's numeric value of INFINITY (scores.h)
 _INTEGER = re.compile(r"[+-]?\d{1,18}")
 _PERCENTAGE = re.compile(r"(\d{1,9})(?:\.0*)?%")
 _ISO_8601 = re.compile(r"P(?:(\d{1,9})D)?(?:T(?:(\d{1,9})H)?(?:(\d{1,9})M)?(?:(\d{1,9})S)?)?")
-# Words of one meaning in Pacemaker: old and new names of roles, of fencing, of a policy.
+# Synonyms in Pacemaker: old and new names of roles, of fencing, of a policy.
 _SYNONYMS = {
     "master": "promoted",
     "slave": "unpromoted",
     "poweroff": "off",
     "suicide": "fence",
 }
-# What metadata calls its types; every other word is text.
+# Type names in agent metadata -> ours. Any other type is a string.
 _TYPES = {
     **dict.fromkeys(("integer", "int", "number", "numeric", "nonnegative_integer"), "integer"),
     **dict.fromkeys(("epoch_time", "long", "uint"), "integer"),
@@ -34,13 +34,13 @@ _TYPES = {
 
 @immutable
 class Parameter:
-    """What is known of one option.
+    """The metadata of one agent parameter or Pacemaker option.
 
     ``type`` is one of string, integer, boolean, duration, timeout (a duration that may be
-    negative), score, percentage, port, select (one of ``choices`` as they are written) and
-    enumeration (one of ``choices`` in any case, as Pacemaker reads its own). ``unique`` names the
-    group of parameters that together differ from resource to resource, ``obsoletes`` the older
-    name of the same thing. ``default`` is None where none is known.
+    negative), score, percentage, port, select (one of ``choices``, case-sensitive) and enumeration
+    (one of ``choices``, case-insensitive like Pacemaker's own options). ``unique`` names a group of
+    parameters whose combined values must differ between resources. ``obsoletes`` is the parameter's
+    older name. ``default`` is None if it is unknown.
     """
 
     type: str = "string"
@@ -54,21 +54,21 @@ class Parameter:
 
 
 def type_of(name: str | None) -> str:
-    """Return the type that metadata means by ``name``; what is not known is a string."""
+    """Map a type name from agent metadata to a ``Parameter.type``; unknown ones to string."""
     return _TYPES.get((name or "").strip().lower(), "string")
 
 
 def same(kind: Parameter | str, value: str, other: str) -> bool:
-    """Tell whether two values of an option, or of a type, are one value to who reads them.
+    """Return True if two values are equivalent for ``kind``, a parameter or a type name.
 
-    ``10``, ``10s`` and ``10000ms`` are one duration, ``yes`` and ``1`` one boolean,
-    ``INFINITY`` and ``1000000`` one score. What is not of the type is compared as text.
+    ``10``, ``10s`` and ``10000ms`` are the same duration, ``yes`` and ``1`` the same boolean,
+    ``INFINITY`` and ``1000000`` the same score. Invalid values are compared as text.
     """
     return canonical(kind, value) == canonical(kind, other)
 
 
 def canonical(kind: Parameter | str, text: str) -> str:
-    """Return a form of ``text`` in which equal values of the type are equal."""
+    """Normalize ``text`` for comparison by its type; return an invalid value unchanged."""
     read = _READERS.get(kind if isinstance(kind, str) else kind.type)
     try:
         return read(text.strip()) if read else text
@@ -77,7 +77,7 @@ def canonical(kind: Parameter | str, text: str) -> str:
 
 
 def fits(parameter: Parameter, text: str) -> bool:
-    """Tell whether ``text`` is a value of the parameter's type and one of its choices."""
+    """Return True if ``text`` is valid for the parameter's type, and among its choices if any."""
     try:
         _READERS.get(parameter.type, str)(text.strip())
     except ValueError:
@@ -90,25 +90,25 @@ def fits(parameter: Parameter, text: str) -> bool:
 
 
 def problem(parameter: Parameter, text: str, place: str) -> Problem | None:
-    """Return what is wrong with ``text`` as a value of ``parameter``, or None.
+    """Return a Problem if ``text`` is not a valid value of ``parameter``, otherwise None.
 
-    Nothing can be said of an empty value (most agents take it for none), of one that a
-    tool is to replace (``$name``) and of a reference to a secret (``lrm://``). The value is not
-    quoted: any parameter may hold a password.
+    These are not checked: an empty value (unset, to most agents), a placeholder (``$name``), and a
+    reference to a secret (``lrm://``). The message does not quote the value, because any parameter
+    may hold a password.
     """
     if not text.strip() or text.startswith(("$", "lrm://")) or fits(parameter, text):
         return None
     if parameter.choices:
         message = f"is not one of {', '.join(parameter.choices)}"
         return Problem(place, message, values.nearest(text, parameter.choices), "NOT_A_CHOICE")
-    description, example = _WORDS[parameter.type]
+    description, example = _TYPE_DESCRIPTIONS[parameter.type]
     if parameter.default and fits(parameter, parameter.default):
         example = parameter.default
     return Problem(place, f"is not a valid {description}", f"for example {example}", "WRONG_KIND")
 
 
 def parse_duration(text: str) -> timedelta:
-    """Return a duration as Pacemaker reads it: a bare number is in seconds, ISO 8601 is known too.
+    """Parse a duration as Pacemaker does: with a unit, as bare seconds, or in ISO 8601.
 
     Raises ValueError for anything else.
     """
@@ -128,9 +128,9 @@ def duration_of(value: str | int | bool | None) -> timedelta | None:
 
 
 def score(text: str) -> int:
-    """Return a score as Pacemaker reads it: anything beyond a million is infinite.
+    """Parse a score as Pacemaker does: values beyond a million are clamped to +/-INFINITY.
 
-    Raises ValueError for what is none. Source: Pacemaker Explained, "Scores".
+    Raises ValueError if ``text`` is not a score. Source: Pacemaker Explained, "Scores".
     """
     normalized = text.strip().upper().removeprefix("+")
     number = {"INFINITY": INFINITY, "-INFINITY": -INFINITY}.get(normalized)
@@ -167,7 +167,7 @@ def _duration(text: str) -> str:
 
 
 def _timeout(text: str) -> str:
-    """Every negative value is the same order: calculate it (stonith-watchdog-timeout)."""
+    """Normalize a timeout. All negative ones mean "calculate it" (stonith-watchdog-timeout)."""
     return "-1" if text.startswith("-") and parse_duration(text[1:]) else _duration(text)
 
 
@@ -196,8 +196,8 @@ _READERS: dict[str, Callable[[str], str]] = {
     "percentage": _percentage,
     "enumeration": _enumeration,
 }
-# How a type is called in a message, and an example of a value.
-_WORDS = {
+# The name of each type in messages, and an example value.
+_TYPE_DESCRIPTIONS = {
     "integer": ("integer", "5"),
     "port": ("port number", "3121"),
     "boolean": ("boolean", "true or false"),

@@ -1,4 +1,4 @@
-"""Values as people and tools write them, and what they mean."""
+"""Parsing and formatting of durations, times, sizes, booleans and option names."""
 
 from __future__ import annotations
 
@@ -57,19 +57,20 @@ _FALSE = {"false", "no", "off", "n", "0"}
 
 
 def is_file_name(text: str) -> bool:
-    """Tell whether ``text`` can name a file in a folder: it leads nowhere else, and can be seen."""
+    """Return True if ``text`` is a printable file name that cannot lead out of its folder."""
     return text not in ("", ".", "..") and text.isprintable() and not {"/", "\\"} & {*text}
 
 
 class NoUnit(ValueError):
-    """A duration that is a bare number."""
+    """A duration was given as a bare number, but a unit is required."""
 
 
 def parse_duration(text: str | int | float, *, unit: str | None = None) -> timedelta:
-    """Return a duration such as ``5s``, ``500ms`` or ``2min``, rounded to milliseconds.
+    """Parse a duration such as ``5s``, ``500ms`` or ``2min``, rounded to milliseconds.
 
-    ``unit`` is that of a bare number; None demands a written one, since corosync reads bare
-    numbers as milliseconds and Pacemaker as seconds: NoUnit. ValueError for anything else.
+    ``unit`` applies to a bare number. Without it, a bare number other than 0 raises NoUnit, since
+    corosync reads it as milliseconds and Pacemaker as seconds. Other invalid text raises
+    ValueError.
     """
     match = _DURATION.match(str(text).strip().lower())
     if not match:
@@ -83,18 +84,18 @@ def parse_duration(text: str | int | float, *, unit: str | None = None) -> timed
 
 
 def span(count: int, unit: timedelta) -> timedelta:
-    """Return ``count`` times ``unit``, but at most a thousand years: input must not overflow."""
+    """Return ``count`` times ``unit``, clamped to a thousand years to prevent an overflow."""
     most = _LONGEST // unit
     return max(-most, min(count, most)) * unit
 
 
 def duration(time: timedelta) -> str:
-    """Return ``time`` in the way a person writes it: ``5s``, ``1500ms``."""
+    """Format ``time`` in whole seconds, or else in milliseconds: ``5s``, ``1500ms``."""
     return f"{time // MILLISECOND}ms" if time % SECOND else f"{time // SECOND}s"
 
 
 def whole_seconds(time: timedelta) -> int:
-    """Return ``time`` in whole seconds, rounded up: no timeout gets shorter than it was."""
+    """Return ``time`` in whole seconds, rounded up so that a timeout never gets shorter."""
     return -(-time // SECOND)
 
 
@@ -127,9 +128,9 @@ def utc(seconds: float, form: str = "%Y-%m-%d %H:%M:%S UTC") -> str:
 
 
 def age(seconds: float) -> str:
-    """Return a span of time in its two largest units: ``12 s``, ``3 h 12 min``, ``2 d``.
+    """Format a time span in its two largest units: ``12 s``, ``3 h 12 min``, ``2 d``.
 
-    Nothing is ahead of its time: a negative span is ``0 s``.
+    A negative span gives ``0 s``.
     """
     left = max(int(seconds), 0)
     parts = []
@@ -166,14 +167,14 @@ def rounded_up(count: int, step: int = SECTOR) -> int:
 
 
 def rounded_size(count: int) -> str:
-    """Return bytes as people speak of what there is: ``15.6GiB``, ``700MiB``, ``21KiB``."""
+    """Format bytes as a rounded size for display: ``15.6GiB``, ``700MiB``, ``21KiB``."""
     if count < MIB:
         return f"{-(-count // 1024)}KiB"
     return f"{count / 1024**3:.1f}GiB" if count >= 1024**3 else f"{count // MIB}MiB"
 
 
 def boolean(text: str | bool | int) -> bool:
-    """Return what the words of corosync, Pacemaker and YAML for yes and no mean."""
+    """Parse a boolean as corosync, Pacemaker and YAML spell it; raise ValueError otherwise."""
     normalized = str(text).strip().lower()
     if normalized in _TRUE:
         return True
@@ -183,9 +184,9 @@ def boolean(text: str | bool | int) -> bool:
 
 
 def canonical(text: str | int | bool) -> str:
-    """Return a form in which equal values of the cluster's configuration are equal.
+    """Normalize a value of the cluster's configuration, so that equivalent values compare equal.
 
-    ``10``, ``10s`` and ``10000ms`` are one value to Pacemaker, so are ``yes`` and ``true``.
+    To Pacemaker, ``10``, ``10s`` and ``10000ms`` are the same, and so are ``yes`` and ``true``.
     """
     stripped = str(text).strip()
     lowered = stripped.lower()
@@ -201,7 +202,7 @@ def canonical(text: str | int | bool) -> str:
 
 
 def canonical_name(name: str) -> str:
-    """Return the one of an option's names that every Pacemaker since 2.0 reads.
+    """Map a renamed Pacemaker option to the name that every release since 2.0 accepts.
 
     Pacemaker 3.0.2 calls ``stonith-enabled`` ``fencing-enabled`` and reads both names;
     Pacemaker 2 still reads the ``crmd-`` names of 1.1.
@@ -210,13 +211,13 @@ def canonical_name(name: str) -> str:
 
 
 def pairs(text: str, mark: str = "=") -> dict[str, str]:
-    """Return key -> value of lines such as ``key=value``; lines without ``mark`` are left out."""
+    """Parse lines such as ``key=value`` into a dict; skip lines without the separator ``mark``."""
     parts = (line.partition(mark) for line in text.splitlines())
     return {key.strip(): value.strip() for key, sign, value in parts if sign}
 
 
 def nearest(value: str, known: Iterable[str], cutoff: float = 0.6) -> str:
-    """Return the hint ``did you mean ...`` for the best match of ``value``, or nothing."""
+    """Return the hint ``did you mean ...`` with the closest ``known`` name, or an empty string."""
     lowered = {name.lower(): name for name in known}
     close = difflib.get_close_matches(value.lower(), lowered, n=1, cutoff=cutoff)
     return f"did you mean {lowered[close[0]]!r}?" if close else ""

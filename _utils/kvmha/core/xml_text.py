@@ -1,4 +1,4 @@
-"""The one reader of XML, which follows neither entities nor the network; and XML as text."""
+"""The only XML parser, with entities and network access disabled; and XML serialization."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _compiled: Any = functools.cache(functools.partial(etree.XPath, regexp=False, sm
 
 
 class NotXml(KvmhaError):
-    """Text that is not well-formed; ``reason`` is the parser's."""
+    """A text is not well-formed XML; ``reason`` is the parser's message."""
 
     def __init__(self, name: str, reason: str, hint: str) -> None:
         super().__init__(f"{name} is not valid XML: {reason}", hint=hint)
@@ -33,10 +33,11 @@ class NotXml(KvmhaError):
 def parse(
     text: str | bytes, name: str, *, hint: str = "", limit: Limit = limits.CIB, **options: Any
 ) -> Any:
-    """Return the root element of ``text``; raise KvmhaError, calling it ``name``, if it is no XML.
+    """Parse XML and return its root element; raise KvmhaError, citing ``name``, if it is invalid.
 
-    Bytes may be Unicode, or have the encoding that they declare. The ``text`` of an element is its
-    whole value, even if a comment stood in it. ``options`` are those of lxml's XMLParser.
+    Bytes may be in a Unicode encoding, or in the one that they declare. The ``text`` of an element
+    is its whole value, even if a comment interrupted it. ``options`` are passed to lxml's
+    XMLParser.
     """
     limit.check(len(text), name)
     data = text if isinstance(text, bytes) else _bytes_of(text, name)
@@ -63,7 +64,10 @@ def parse(
 
 
 def _bytes_of(text: str, name: str) -> bytes:
-    """Return the bytes that ``files.read`` has read as ``text``, if libvirt can read them."""
+    """Encode ``text`` from ``files.read`` back to bytes; raise NotXml for a bad encoding.
+
+    A bad encoding is one that libvirt cannot read.
+    """
     if "\0" in text[:4]:
         raise NotXml(name, "it is encoded in UTF-16 or UTF-32", _AS_UTF8)
     try:
@@ -73,7 +77,7 @@ def _bytes_of(text: str, name: str) -> bytes:
 
 
 def _join_values(root: Any) -> None:
-    """Move comments out of values, to before their element: lxml ends ``text`` at the first."""
+    """Move comments in an element's text to before the element: lxml ends ``text`` at a comment."""
     for element in dict.fromkeys(remark.getparent() for remark in root.xpath(_REMARKS)):
         if element is None or any(child.tag not in _REMARK_TAGS for child in element):
             continue
@@ -96,6 +100,6 @@ def text_of(element: Any) -> str:
 
 
 def indented(root: Any) -> str:
-    """Return ``root`` as text, two blanks a level, with a newline at its end; it is changed."""
+    """Indent ``root`` in place by two spaces, and return it as text with a final newline."""
     etree.indent(root, space="  ")
     return text_of(root) + "\n"

@@ -1,4 +1,4 @@
-"""The cluster as the pillar describes it: the only home of keys, defaults and their meaning.
+"""The cluster as the pillar describes it: the pillar keys, their defaults and descriptions.
 
 Durations are ``timedelta`` and sizes bytes here; the pillar writes their units out.
 """
@@ -25,7 +25,7 @@ from kvmha.model.tiers import Tier
 from kvmha.model.vm_backups import VmBackups
 from kvmha.model.vms import Libvirt, Vm, VmDefaults
 
-# What kvmha can leave alone in an adopted cluster, and what one gets by giving it to kvmha.
+# The parts of an adopted cluster that kvmha can leave alone, and the benefit of managing each.
 AS_FOUND = {
     "packages": "install all packages that a KVM host needs",
     "hosts": "let the nodes find each other without DNS",
@@ -274,15 +274,15 @@ class ClusterSpec:
         minimum=10,
         example=500,
     )
-    former_vms: tuple[Vm, ...] = ()  # no key of the pillar
-    moving_vms: tuple[Vm, ...] = ()  # nor this: see ``homes.housed``
-    migrate_by_default: frozenset[str] = frozenset()  # nor this: VMs that migrate without the key
+    former_vms: tuple[Vm, ...] = ()  # this field and those below are not pillar keys
+    moving_vms: tuple[Vm, ...] = ()  # VMs that the pillar puts on another filesystem than the CIB
+    migrate_by_default: frozenset[str] = frozenset()  # VMs that migrate with ``migrate`` unset
     tpm_vms: frozenset[str] = frozenset()  # those of them with a TPM: see ``tpm_migration``
-    restarting_vms: frozenset[str] = frozenset()  # those that their TPM or SELinux keeps from it
+    restarting_vms: frozenset[str] = frozenset()  # VMs whose TPM or SELinux prevents migration
 
     @property
     def allowed(self) -> dict[str, str]:
-        """The disruption that is allowed, by the VM that it is allowed for; ``all`` is any."""
+        """The allowed disruption level by VM or node name; the key ``all`` applies to any."""
         vms = (*self.vms, *self.former_vms)
         levels = {self.allow: ("all",)} if isinstance(self.allow, str) else self.allow
         by_name = {name: level for level, names in levels.items() for name in names}
@@ -293,7 +293,7 @@ class ClusterSpec:
         return next((node for node in self.nodes if node.name == name), None)
 
     def name_of_minion(self, minion: str) -> str:
-        """Return the name of the node with this minion; raise KvmhaError when it is none."""
+        """Return the name of the node with this minion ID; raise KvmhaError if there is none."""
         for node in self.nodes:
             if node.minion_id == minion:
                 return node.name
@@ -307,7 +307,7 @@ class ClusterSpec:
         return [vm for vm in self.vms if vm.tier == tier and vm.present]
 
     def first_name_of(self, vm: str) -> str:
-        """Return the name under which the VM ``vm`` was created, as far as the pillar tells."""
+        """Return the original name of ``vm``: the first of its ``former_names``, or else ``vm``."""
         return next((it.first_name for it in (*self.vms, *self.former_vms) if it.name == vm), vm)
 
     def migrates(self, vm: Vm) -> bool:
@@ -319,13 +319,13 @@ class ClusterSpec:
         return self.migrates(vm) if vm.name in self.tpm_vms else bool(vm.migrate)
 
     def only_host(self, vm: Vm) -> str:
-        """Return the node to which ``pinned_to`` or ``avoid`` ties ``vm``, or an empty string."""
+        """Return the only node that ``pinned_to`` or ``avoid`` leaves for ``vm``; else empty."""
         left = [node.name for node in self.nodes if node.name not in vm.avoid]
         return vm.pinned_to or (left[0] if vm.avoid and len(left) == 1 else "")
 
     @property
     def pins(self) -> dict[str, str]:
-        """The VMs that have an ``only_host``, each with that node."""
+        """VM name -> node, for the VMs that can run on only one node."""
         return {vm.name: host for vm in self.vms if (host := self.only_host(vm))}
 
     @property
@@ -356,18 +356,18 @@ class ClusterSpec:
 
     @property
     def default_lockspace(self) -> Filesystem | None:
-        """The filesystem that would hold the leases, None if none can."""
+        """The filesystem for virtlockd's leases, even if locking is off; None if none fits."""
         name, suitable = self.libvirt.lockspace, self.storage.lease_filesystems
         return next((fs for fs in suitable if not name or fs.name == name), None)
 
     @property
     def default_locking(self) -> str:
-        """What ``libvirt.locking: auto`` stands for, once the hosts allow it."""
+        """The value that ``libvirt.locking: auto`` resolves to, once the hosts support it."""
         return "virtlockd" if self.libvirt.lockspace or self.storage.lease_filesystems else "none"
 
     @property
     def moves(self) -> bool:
-        """Tell whether there is a VM that moves live."""
+        """True if live migration is enabled for any VM."""
         return any(vm.migrate for vm in self.vms)
 
     def folder_of(self, vm: Vm) -> str:
@@ -388,5 +388,5 @@ def xml_path(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def monitor_path(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the path of the program that asks the guest of ``vm``, on the shared filesystem."""
+    """Return the path of the health check script of ``vm``, on the shared filesystem."""
     return f"{spec.folder_of(vm)}/monitor"

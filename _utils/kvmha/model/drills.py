@@ -8,7 +8,7 @@ from datetime import timedelta
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
 
-# What each fault does, for the reference page and for people; who makes them is kvmha_fault.
+# The description of each fault, for the manual. The module kvmha_fault injects them.
 FAULTS = {
     "cut": "drops all packets between the node and its `peers`, on `links` (default: all)",
     "isolate": "drops all cluster traffic to and from the node",
@@ -35,12 +35,12 @@ FAULTS = {
 }
 ARRAY_HANG = "array_hang"
 NETWORK_LOSS = "network_loss"
-# These are another fault on all nodes at once, so their steps name no node.
+# Faults that apply a single-node fault to all nodes at once, so their steps name no node.
 EVERYWHERE = {ARRAY_HANG: "san_hang", NETWORK_LOSS: "isolate"}
 ARRAY_RETURN = "array_return"
 ARRAY_FAULTS = (ARRAY_HANG, ARRAY_RETURN)
 ABORT_MIGRATION = "abort_migration"
-# What a fault has to be told, beside where it is.
+# The arguments that each fault requires, besides its node.
 NEEDED = {
     "cut": ("peers",),
     "link_down": ("links",),
@@ -55,7 +55,11 @@ NEEDED = {
 
 @immutable
 class Selector:
-    """A node, as a step says it: ``kind`` is dc, host, place or name; ``negated`` is any other."""
+    """A drill step's reference to a node.
+
+    ``kind`` is ``dc``, ``host`` (of the VM ``value``), ``place`` (a position in ``nodes``) or
+    ``name``. With ``negated``, it selects any other node.
+    """
 
     kind: str
     value: str = ""
@@ -63,7 +67,7 @@ class Selector:
 
 
 def selector(text: str) -> Selector:
-    """Return what ``text`` says of a node: ``1``, ``dc``, ``not host-of:db1``, or its name."""
+    """Parse a drill step's node reference: ``1``, ``dc``, ``not host-of:db1``, or a node name."""
     name = text.strip().removeprefix("not ").strip()
     negated = name != text.strip()
     if name == "dc":

@@ -1,4 +1,4 @@
-"""How a node that fails is made certain to be off: the words of ``fencing``."""
+"""Pillar keys of ``fencing``: SBD, fencing devices and fencing levels."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from datetime import timedelta
 from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
 
-SBD = "sbd"  # what the levels call SBD's disks
+SBD = "sbd"  # the device name of SBD in ``fencing.levels``
 OK, DEGRADED, LOST = "ok", "degraded", "lost"
 
 
@@ -105,7 +105,7 @@ class FencingDevice:
 
     @property
     def targets(self) -> tuple[str, ...]:
-        """The nodes that it can fence, however they are said."""
+        """The nodes that the device can fence, from both ``nodes`` and ``ports``."""
         return (*self.nodes, *(name for name in self.ports if name not in self.nodes))
 
 
@@ -167,7 +167,7 @@ class Fencing:
 
     @property
     def disks(self) -> tuple[str, ...]:
-        """SBD's disks; none where it is diskless or not used."""
+        """The SBD disks; empty if SBD is diskless or not used."""
         return self.sbd.devices if self.sbd else ()
 
     @property
@@ -176,11 +176,11 @@ class Fencing:
         return self.sbd is not None and not self.sbd.devices
 
     def level(self, readable: int) -> str:
-        """Return what so many of SBD's disks are good for: ok, degraded, or lost.
+        """Return the health of SBD if ``readable`` of its disks can be read: ok, degraded or lost.
 
-        ``degraded``: some are gone, and nodes can still be fenced over the others. ``lost``:
-        they cannot, since sbd wants a poison pill on more than half of the disks (sbd(8)); so
-        of two disks none may go. Diskless SBD has none to lose.
+        ``degraded``: some disks are gone, but fencing still works. ``lost``: it does not, since sbd
+        must write the poison pill to more than half of the disks (sbd(8)); so with two disks, both
+        are needed. Diskless SBD is always ok.
         """
         if readable == len(self.disks):
             return OK

@@ -1,4 +1,4 @@
-"""Reading data along the classes of the vocabulary: all mistakes at once, each with its place."""
+"""Conversion of pillar data to the model's dataclasses, collecting all errors with their keys."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ _UNSET = ("", None)
 
 
 def read_cluster(data: Mapping[str, Any]) -> tuple[ClusterSpec, Reader]:
-    """Return ``data`` as a cluster, its former VMs among the others, and what read it.
+    """Convert ``data`` to a ClusterSpec; return it and the Reader, which holds the errors.
 
-    The reader has the problems of single values. No rule between values is asked.
+    Only single values are checked, not the rules between them. Absent VMs are still in ``vms``.
     """
     reader = Reader(ClusterSpec, of_form=KEY in data)
     fields = {key: value for key, value in data.items() if key != KEY}
@@ -31,7 +31,7 @@ def read_cluster(data: Mapping[str, Any]) -> tuple[ClusterSpec, Reader]:
 
 
 def _with_vm_defaults(data: dict[str, Any]) -> dict[str, Any]:
-    """Return ``data`` with what its VMs inherit. Invalid defaults are reported once, not per VM."""
+    """Copy ``vm_defaults`` into each VM, unless they are invalid and would be reported per VM."""
     defaults = data.get("vm_defaults")
     if not defaults or not kinds.is_list(data.get("vms")) or read_part(VmDefaults, defaults)[1]:
         return data
@@ -59,17 +59,18 @@ def normalized(spec: ClusterSpec) -> ClusterSpec:
 
 
 def read_part(cls: type, data: Mapping[str, Any]) -> tuple[Any, list[Problem]]:
-    """Return ``data`` as a ``cls`` of the vocabulary, and the problems of its values."""
+    """Convert ``data`` to the model dataclass ``cls``; return it and the errors in its values."""
     reader = Reader(cls)
     return reader.object(cls, data, ""), reader.all_problems()
 
 
 class Reader:
-    """Walks the data along the dataclasses; keeps the problems and what it could not read.
+    """Converts pillar data to the model's dataclasses, and collects the errors.
 
-    In the place of an unreadable value stands one that equals no other, so that rules which
-    compare values can look at the rest. ``unread`` names it as rules do: ``nodes[].id``.
-    ``root`` is the class of the whole document; in one ``of_form`` blank items mean nothing.
+    An invalid value is replaced by a unique placeholder, so that the rules can still compare the
+    other values. ``unread`` lists the invalid keys in the notation of the rules: ``nodes[].id``.
+    ``root`` is the class of the whole document. With ``of_form``, the data comes from a Uyuni form,
+    and blank list items are ignored.
     """
 
     def __init__(self, root: type, *, of_form: bool = False) -> None:
@@ -82,11 +83,11 @@ class Reader:
         self._numbers = itertools.count(1)
 
     def all_problems(self) -> list[Problem]:
-        """Return the problems; all the values that Salt masked are one."""
+        """Return the errors, with all values that Salt has masked combined into one error."""
         return [masked_problem(self.masked), *self.problems] if self.masked else self.problems
 
     def object(self, cls: type, data: Any, place: str) -> Any:
-        """Return ``data`` as a ``cls``."""
+        """Convert the mapping ``data`` at the pillar key ``place`` to the dataclass ``cls``."""
         if not isinstance(data, Mapping):
             message = f"expected a mapping, found {kinds.described(data)}"
             keys = ", ".join(name for name, _ in fields_of(cls))
@@ -104,7 +105,7 @@ class Reader:
             where = f"{place}.{name}" if place else name
             if not _unset(data.get(name), meta):
                 values[name] = self._read_field(data[name], meta, where)
-                self._check_fits(cls, data, meta, where)
+                self._check_valid_for_kind(cls, data, meta, where)
                 continue
             if name in misspelt:
                 self.unread.add(_pattern(where))
@@ -113,7 +114,7 @@ class Reader:
             elif name in data and data[name] is None and (meta.many or class_of(meta)):
                 self.doubts.append(_left_empty(where, meta))
             if meta.required:
-                values[name] = self._stand_in(meta, where)
+                values[name] = self._placeholder(meta, where)
         return cls(**values)
 
     def _without_aliases(self, cls: type, data: Mapping[str, Any], place: str) -> Mapping[str, Any]:
@@ -133,8 +134,10 @@ class Reader:
             data = rest
         return data
 
-    def _check_fits(self, cls: type, data: Mapping[str, Any], meta: Meta, place: str) -> None:
-        """Report a key that objects of this kind do not have: it or the kind is a mistake."""
+    def _check_valid_for_kind(
+        self, cls: type, data: Mapping[str, Any], meta: Meta, place: str
+    ) -> None:
+        """Report a key that is not valid for this kind of object; either may be the mistake."""
         if not meta.only:
             return
         key, of_kind = next((name, field) for name, field in fields_of(cls) if field.choices)
@@ -163,7 +166,7 @@ class Reader:
         )
 
     def _read_plain_set(self, value: Mapping[str, Any], meta: Meta, place: str) -> Any:
-        """Return the one set that a plain mapping of names to values describes."""
+        """Convert a plain mapping of names to values into a tuple with one nvset."""
         if kinds.is_masked(value):
             self._fail(place, kinds.MASK, "", "", "")
             return ()
@@ -193,10 +196,10 @@ class Reader:
             except kinds.Unreadable as bad:
                 in_items = places.hint_for_items(value, place, self.root) if meta.choices else ""
                 self._fail(place, value, bad.message, in_items or bad.hint, bad.code)
-        return self._stand_in(meta, place, of_list=False)
+        return self._placeholder(meta, place, of_list=False)
 
     def _unknown_keys(self, cls: type, data: Mapping[str, Any], place: str) -> set[str]:
-        """Report unknown keys; return the fields that they seem to have been meant for."""
+        """Report unknown keys; return the field names that they are probably misspellings of."""
         names = _keys(cls)
         meant = set()
         for key in data:
@@ -209,8 +212,8 @@ class Reader:
             self.problems.append(Problem(where, "is not a known key", hint, "UNKNOWN_KEY"))
         return meant
 
-    def _stand_in(self, meta: Meta, place: str, *, of_list: bool = True) -> Any:
-        """Return what stands for an unreadable value: of its type, and equal to no other."""
+    def _placeholder(self, meta: Meta, place: str, *, of_list: bool = True) -> Any:
+        """Return a placeholder for an invalid value: of the right type, and unique if possible."""
         if meta.many and of_list:
             return ()
         inner = class_of(meta)
@@ -226,7 +229,7 @@ class Reader:
 
     def _blank(self, cls: type, place: str) -> Any:
         required = ((name, meta) for name, meta in fields_of(cls) if meta.required)
-        return cls(**{name: self._stand_in(meta, f"{place}.{name}") for name, meta in required})
+        return cls(**{name: self._placeholder(meta, f"{place}.{name}") for name, meta in required})
 
     def _fail(self, place: str, value: Any, message: str, hint: str, code: str) -> None:
         self.unread.add(_pattern(place))
@@ -237,12 +240,12 @@ class Reader:
 
 
 def _optional(cls: type, data: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the keys that ``data`` does without because it has ``state: absent``."""
+    """Return the required keys that ``data`` may omit because it has ``state: absent``."""
     return getattr(cls, "OPTIONAL_IF_ABSENT", ()) if data.get("state") == "absent" else ()
 
 
 def _unset(value: Any, meta: Meta) -> bool:
-    """Tell whether a form or YAML left the field empty, a list of nothing but blanks included."""
+    """Return True if a form or YAML left the field empty; a list of only blank items is empty."""
     if meta.many and kinds.is_list(value):
         return all(item in _UNSET or _is_blank(item, meta) for item in value)
     if value is None or (value == "" and not meta.blank):
@@ -251,11 +254,11 @@ def _unset(value: Any, meta: Meta) -> bool:
 
 
 def _is_blank(value: Any, meta: Meta) -> bool:
-    """Tell whether an object is as a form shows it before anyone fills it in.
+    """Return True if ``value`` is an object from a form that nobody has filled in.
 
-    Uyuni's forms show one such item of an empty list: its keys hold their defaults, and those
-    that are required nothing. An object that needs no key, nor one of several (``ONE_OF``), is
-    never blank: it may be meant.
+    Uyuni's forms show one such item in an empty list: optional keys hold their defaults, and
+    required keys are empty. An object of a class without required keys or ``ONE_OF`` is never
+    blank, because it may be intended.
     """
     cls = class_of(meta)
     if cls is None or meta.kind != "object" or not isinstance(value, Mapping):
@@ -308,7 +311,7 @@ def _field_hint(meta: Meta) -> str:
 
 
 def _left_empty(place: str, meta: Meta) -> Problem:
-    """Return the warning for an empty key; some fields say in their text what ``none`` means."""
+    """Return the warning for an empty key, with the meaning of ``none`` from its description."""
     if not meta.many:
         hint = "indent its keys under it, or remove it"
         return Problem(place, "is empty, and is ignored", hint, "LEFT_EMPTY")
@@ -320,7 +323,7 @@ def _left_empty(place: str, meta: Meta) -> Problem:
 
 
 def masked_problem(places: list[str]) -> Problem:
-    """Return the one problem for all ``places`` that Salt has masked."""
+    """Return a single error for all the keys, ``places``, whose values Salt has masked."""
     more = f", as are {len(places) - 1} more values" if len(places) > 1 else ""
     return Problem(
         places[0],

@@ -1,4 +1,4 @@
-"""Timeouts that follow from token and watchdog: computed and shown, never asked.
+"""The timeouts that kvmha derives from corosync's token timeout and SBD's watchdog timeout.
 
 Source of the formulas: what ``crm cluster health sbd`` of crmsh enforces, and sbd(8).
 """
@@ -29,10 +29,10 @@ SHORT_DEVICE_TIMEOUT = timedelta(seconds=5)
 
 @immutable
 class Timeouts:
-    """Every timeout of the cluster; zero is none.
+    """All timeouts of the cluster; zero means that one does not apply.
 
-    ``membership`` is token and consensus as they are written; ``watchdog_fencing`` is
-    ``stonith-watchdog-timeout``; ``sync_timeout`` is a qdevice's; ``storage_loss`` is how long a
+    ``membership`` is token plus consensus, without ``token_coefficient``. ``watchdog_fencing`` is
+    ``stonith-watchdog-timeout``. ``sync_timeout`` is the qdevice's. ``storage_loss`` is how long a
     disk may fail on one host before that host gives up its VMs.
     """
 
@@ -52,15 +52,17 @@ class Timeouts:
 
 
 def derive(spec: ClusterSpec) -> Timeouts:
-    """Return the timeouts of ``spec``.
+    """Calculate the cluster's timeouts from ``spec``.
 
-    ``token`` and ``consensus`` are the real ones: with a nodelist corosync adds 650 ms, or
-    what ``corosync.totem.token_coefficient`` says, to the token for every node beyond two and
-    takes 1.2 times that as consensus unless one is written. crmsh reckons with the token as it
-    is written, calls a smaller ``stonith_timeout`` or ``delay_start`` an error and a larger one
-    a warning: so these two follow crmsh. ``delay_max`` is the random delay that keeps two nodes
-    from fencing each other over SBD's disks; ``start_limit`` is systemd's TimeoutStartSec for
-    sbd. All but those of corosync are whole seconds, as their tools want them.
+    ``token`` and ``consensus`` are the effective values: with a nodelist, corosync adds
+    ``token_coefficient`` (650 ms by default) to the token for every node beyond two, and consensus
+    defaults to 1.2 times the result. ``stonith_timeout`` and ``delay_start`` use the configured
+    token instead, as crmsh does: it reports a smaller value as an error, and a larger one as a
+    warning.
+
+    ``delay_max`` is the random delay that keeps two nodes from fencing each other with SBD disks.
+    ``start_limit`` is systemd's TimeoutStartSec for sbd. All except corosync's timeouts are whole
+    seconds, as their tools require.
     """
     count, sbd = len(spec.nodes), spec.fencing.sbd
     written = spec.corosync.token
@@ -68,11 +70,11 @@ def derive(spec: ClusterSpec) -> Timeouts:
     coefficient = spec.corosync.totem.token_coefficient
     token = written + max(count - 2, 0) * (_COEFFICIENT if coefficient is None else coefficient)
     watchdog = sbd.watchdog_timeout if sbd else ZERO
-    twice = 2 * watchdog  # msgwait of the disks, stonith-watchdog-timeout without
+    twice = 2 * watchdog  # msgwait with disks, stonith-watchdog-timeout without
     random = _configured_or(sbd.delay_max if sbd else ZERO, _DELAY_MAX if are_two(spec) else ZERO)
     delay_max = random if spec.fencing.disks else ZERO
-    alone = _watchdog_fencing(spec, _whole(twice)) if spec.fencing.diskless else ZERO
-    delay_start = _whole(membership + delay_max + twice) if sbd else ZERO
+    alone = _watchdog_fencing(spec, _round_up_to_seconds(twice)) if spec.fencing.diskless else ZERO
+    delay_start = _round_up_to_seconds(membership + delay_max + twice) if sbd else ZERO
     return Timeouts(
         token=token,
         consensus=spec.corosync.consensus or least_consensus(token),
@@ -80,7 +82,9 @@ def derive(spec: ClusterSpec) -> Timeouts:
         watchdog=watchdog,
         msgwait=twice if spec.fencing.disks else ZERO,
         watchdog_fencing=alone,
-        stonith_timeout=_whole(max(_with_reserve(max(alone, twice)), _STONITH_LEAST) + membership),
+        stonith_timeout=_round_up_to_seconds(
+            max(_with_reserve(max(alone, twice)), _STONITH_LEAST) + membership
+        ),
         delay_max=delay_max,
         priority_delay=_configured_or(
             spec.fencing.priority_delay, _PRIORITY_DELAY if are_two(spec) else ZERO
@@ -98,9 +102,9 @@ def least_consensus(token: timedelta) -> timedelta:
 
 
 def are_two(spec: ClusterSpec) -> bool:
-    """Tell whether the nodes are so few that they could fence each other at once.
+    """Return True for two nodes without a qdevice, which could fence each other at once.
 
-    A qdevice gives its vote to one half, and the other does not fence.
+    A qdevice prevents that: it gives its vote to one node, and the other does not fence.
     """
     return len(spec.nodes) == 2 and not spec.corosync.quorum.device.model
 
@@ -116,7 +120,7 @@ def disk_loss_resets(spec: ClusterSpec) -> bool:
 
 
 def _watchdog_fencing(spec: ClusterSpec, derived: timedelta) -> timedelta:
-    """Return the longer time that the pillar may say, ``derived`` where it says none."""
+    """Return ``stonith-watchdog-timeout``: the pillar's value, but at least ``derived``."""
     names = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
     times = (duration_of(spec.cib.property(name)) for name in names)
     return max(next((time for time in times if time is not None), ZERO), derived)
@@ -125,7 +129,7 @@ def _watchdog_fencing(spec: ClusterSpec, derived: timedelta) -> timedelta:
 def fits_sync_timeout(spec: ClusterSpec) -> bool:
     """Return True if kvmha chooses the qdevice's ``sync_timeout``, to fit the watchdog timeout.
 
-    Of the two, this one gives way, because corosync and SBD take a new value while they run.
+    kvmha adjusts this one of the two, because corosync and SBD apply a new value while they run.
     """
     device = spec.corosync.quorum.device
     is_open = device.sync_timeout is None and "corosync" not in spec.as_found
@@ -148,10 +152,10 @@ def _storage_loss(spec: ClusterSpec) -> timedelta:
 
 
 def path_failover(spec: ClusterSpec) -> timedelta:
-    """Return how long I/O may wait for a dead path before multipath sends it down another.
+    """Return how long I/O may wait on a dead path before multipath switches to another.
 
-    iSCSI notices the loss by its pings; Fibre Channel is told by the switch. Both then hold the
-    requests for ``fast_io_fail_tmo`` (multipath.conf(5)), or iSCSI for its own timeout.
+    iSCSI detects the loss with its pings; Fibre Channel is notified by the switch. Both then hold
+    the requests for ``fast_io_fail_tmo`` (multipath.conf(5)), or iSCSI for its own timeout.
     """
     seconds = str(spec.storage.multipath.defaults.get("fast_io_fail_tmo", ""))
     held = span(int(seconds), SECOND) if seconds.isdecimal() else _FAST_IO_FAIL
@@ -160,19 +164,19 @@ def path_failover(spec: ClusterSpec) -> timedelta:
         for target in spec.storage.iscsi.targets
         if len(target.portals) > 1
     )
-    return _whole(max(iscsi, default=held))
+    return _round_up_to_seconds(max(iscsi, default=held))
 
 
 def _configured_or(configured: timedelta | None, derived: timedelta) -> timedelta:
-    return derived if configured is None else _whole(configured)
+    return derived if configured is None else _round_up_to_seconds(configured)
 
 
 def _with_reserve(time: timedelta) -> timedelta:
-    """Return a fifth more, cut to whole seconds as crmsh's ``int(1.2 * seconds)`` does."""
+    """Return 1.2 times ``time``, rounded down to seconds like crmsh's ``int(1.2 * seconds)``."""
     return rounded_down(time * 12 // 10, SECOND)
 
 
-def _whole(time: timedelta) -> timedelta:
+def _round_up_to_seconds(time: timedelta) -> timedelta:
     return whole_seconds(time) * SECOND
 
 
@@ -180,7 +184,7 @@ def _whole(time: timedelta) -> timedelta:
 
 
 def node_notes(spec: ClusterSpec) -> tuple[str, ...]:
-    """Return how each timeout of sbd on a node comes about, as sentences; none without SBD."""
+    """Return notes that show how a node's SBD timeouts are calculated; empty without SBD."""
     times, sbd = derive(spec), spec.fencing.sbd
     if not sbd:
         return ()
@@ -204,7 +208,7 @@ def node_notes(spec: ClusterSpec) -> tuple[str, ...]:
 
 
 def cluster_notes(spec: ClusterSpec) -> tuple[str, ...]:
-    """Return how each timeout of fencing in the CIB comes about, as sentences."""
+    """Return notes that show how the fencing timeouts in the CIB are calculated."""
     times = derive(spec)
     lines = [f"stonith-timeout {duration(times.stonith_timeout)} = {stonith_timeout_formula(spec)}"]
     if times.watchdog_fencing:
@@ -220,7 +224,7 @@ def cluster_notes(spec: ClusterSpec) -> tuple[str, ...]:
 
 
 def stonith_timeout_formula(spec: ClusterSpec) -> str:
-    """Return what ``stonith-timeout`` is the sum of."""
+    """Return the formula for ``stonith-timeout`` as text, with this cluster's values."""
     times = derive(spec)
     longest = "60s"
     if spec.fencing.disks:

@@ -1,7 +1,7 @@
-"""corosync.conf as the pillar says it: the sections, and what each of their keys means.
+"""Pillar keys of ``corosync``: the sections and options of corosync.conf.
 
-Keys keep corosync's own names; transport, token, consensus and crypto stand at the top, since
-every cluster decides them. Sources: corosync.conf(5) and votequorum(5) of corosync 2 and 3.1,
+Keys keep corosync's own names. transport, token, consensus and crypto are at the top level, since
+every cluster needs them. Sources: corosync.conf(5) and votequorum(5) of corosync 2 and 3.1,
 corosync-qdevice(8), and for services the configuration of corosync 1 and openais.
 """
 
@@ -235,10 +235,10 @@ class Corosync(CorosyncPart):
 
     @property
     def knet(self) -> bool:
-        """Whether knet carries it; so it is with ``auto`` while no host says otherwise."""
+        """Whether the transport is knet. ``auto`` counts as knet until a host resolves it."""
         return self.transport in ("auto", "knet")
 
     @property
     def encrypts(self) -> bool:
-        """Whether what the nodes say is encrypted or signed, so that they need a key."""
+        """Whether cluster traffic is encrypted or signed, so that the nodes need an authkey."""
         return {self.crypto_cipher, self.crypto_hash} != {"none"}

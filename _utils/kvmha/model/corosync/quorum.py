@@ -1,4 +1,4 @@
-"""corosync.conf's section ``quorum`` as the pillar says it."""
+"""Pillar keys of ``corosync.quorum`` and ``qdevice``."""
 
 from __future__ import annotations
 

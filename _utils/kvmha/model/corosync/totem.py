@@ -1,4 +1,4 @@
-"""corosync.conf's sections ``totem`` and ``nodelist`` as the pillar says them."""
+"""Pillar keys for the sections ``totem`` and ``nodelist`` of corosync.conf."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class Totem:
     block_unlisted_ips: bool | None = reloadable_field(
         "boolean", "Drop packets from unlisted addresses.", True
     )
-    # Secrecy
+    # Encryption
     secauth: bool | None = optional_field(
         "boolean", "Use aes256 and sha256, unless the crypto options override them.", True
     )
@@ -188,7 +188,7 @@ class Member:
 class LinkInterface:
     """``corosync.interfaces[]``: a link (knet) or ring (udp, udpu)."""
 
-    # A number alone says nothing: another one is another address for all keys beside it.
+    # The number only identifies the link: changing it changes the path of all keys beside it.
     linknumber: int | None = reloadable_field("integer", "Link number.", 0, minimum=0, maximum=7)
     ringnumber: int | None = reloadable_field(
         "integer", "Ring number (corosync 1 and 2).", 0, minimum=0, maximum=7

@@ -1,4 +1,4 @@
-"""How a field of the vocabulary says its kind, default and meaning."""
+"""Declaration of pillar keys as dataclass fields, with their type, default and description."""
 
 from __future__ import annotations
 
@@ -11,34 +11,38 @@ from typing import Any
 
 from kvmha.core.immutable import immutable
 
-# Kinds whose values have a form that leaves no room for a password.
-_CLOSED = ("name", "integer", "boolean", "duration", "size", "address", "path", "device")
+# Kinds whose values cannot be passwords, so that messages may quote them.
+_QUOTABLE_KINDS = ("name", "integer", "boolean", "duration", "size", "address", "path", "device")
 
 Scalar = str | int | bool
 
 PRESENT = "present"
 LEVELS = ("none", "reload", "resource_restart", "cluster_stop", "data_loss")
-# Classes that a field names by text, because they hold themselves: Meta(of="Rule").
+# Recursive classes, which a field refers to by name: Meta(of="Rule").
 RECURSIVE: dict[str, type] = {}
 
 
 @immutable
 class Meta:
-    """What the loader, the schema and the reference page know of one field.
+    """The metadata of one pillar key, for the loader, the schema and the reference page.
 
     ``kind`` is one of text, name, word (any text, number or boolean, kept as text), integer,
-    boolean, duration (pillar text, kept as ``timedelta``), size (pillar text, kept as
-    bytes), address, path, device, scalars (a free mapping of scalars), nvsets (such a mapping,
-    or a list of sets of name-value pairs), permission (see there) or object; ``many`` makes it a
-    list of them; ``of`` is the dataclass of an object, or its name where it holds itself. ``xml``
-    is where the CIB keeps it (see ``xml_fields``); ``only`` names the kinds of the
-    object that
-    may have it; with ``blank`` an empty text is a value. ``key`` is where corosync.conf keeps it,
-    if not under the field's own name (see ``stack.corosync.keys``); with ``reloadable`` a running
-    corosync takes over a change of it. A value has one line, but where it goes into XML or with
-    ``lines``. A size is rounded up to a multiple of ``step``. Forms that an earlier release
-    has saved hold the ``former_default`` where nobody has filled them in. ``alias`` is a second
-    name of the key. A size may lack its unit if it is in the range ``bare_mib``.
+    boolean, duration (kept as ``timedelta``), size (kept as bytes), address, path, device, scalars
+    (a free mapping of scalars), nvsets (such a mapping, or a list of sets of name-value pairs),
+    permission (see ``permission``) or object.
+
+    * ``many``: the value is a list of that kind.
+    * ``of``: the dataclass of an object, or its name if the class is recursive.
+    * ``xml``: the value's location in the CIB (see ``xml_fields``).
+    * ``only``: the kinds of the enclosing object for which the key is valid.
+    * ``blank``: an empty string is a value, and does not mean unset.
+    * ``key``: the path in corosync.conf, if not the field's name (see ``stack.corosync.keys``).
+    * ``lines``: the value may have several lines, as may any value that goes into XML.
+    * ``reloadable``: a running corosync applies a change at a reload.
+    * ``step``: a size is rounded up to a multiple of this.
+    * ``former_default``: an earlier release's default, which its saved forms still contain.
+    * ``alias``: a second name of the key.
+    * ``bare_mib``: the range in which a size without a unit is read as MiB.
     """
 
     kind: str
@@ -63,15 +67,15 @@ class Meta:
 
     @property
     def is_quotable(self) -> bool:
-        """Tell whether a message may quote what stands here, though it is wrong."""
-        return bool(self.choices) or self.kind in _CLOSED
+        """True if an error message may quote this key's value, because it cannot be a password."""
+        return bool(self.choices) or self.kind in _QUOTABLE_KINDS
 
 
 def field(kind: str, doc: str, *, example: Any = None, default: Any = MISSING, **rest: Any) -> Any:
-    """Return a dataclass field with its Meta, which takes ``rest``; without ``default``, required.
+    """Declare a pillar key as a dataclass field; ``rest`` is passed to ``Meta``.
 
-    A callable ``default`` is called for each object. A required ``many`` field needs at least
-    one item.
+    Without ``default``, the key is required; a required list needs at least one item. A callable
+    ``default`` is called for each object.
     """
     metadata = {"field": Meta(kind, doc, example, required=default is MISSING, **rest)}
     if callable(default):
@@ -95,18 +99,18 @@ def parts(doc: str, cls: type | str, xml: str = "", only: tuple[str, ...] = ()) 
 
 
 def class_of(meta: Meta) -> type | None:
-    """Return the dataclass of an object's field, or None where the field holds no objects."""
+    """Return the dataclass of a field's value, or None if the field does not hold objects."""
     return RECURSIVE[meta.of] if isinstance(meta.of, str) else meta.of
 
 
 @functools.cache
 def fields_of(cls: type) -> tuple[tuple[str, Meta], ...]:
-    """Return the keys of a class of the vocabulary, each with what is known of it."""
+    """Return the name and metadata of each pillar key of the model dataclass ``cls``."""
     return tuple((item.name, item.metadata["field"]) for item in fields(cls) if item.metadata)
 
 
 def default_of(cls: type, name: str) -> Any:
-    """Return the default of the key ``name``, as the class keeps it; None where it has none."""
+    """Return the default of the field ``name`` of ``cls``, or None if it has none."""
     (attribute,) = (item for item in fields(cls) if item.name == name)
     if attribute.default_factory is not MISSING:
         return attribute.default_factory()
@@ -114,7 +118,7 @@ def default_of(cls: type, name: str) -> Any:
 
 
 def classes_of(cls: type) -> tuple[type, ...]:
-    """Return ``cls`` and all classes below it, each once, in the order of the keys."""
+    """Return ``cls`` and all dataclasses nested in it, each once, in the order of the keys."""
     classes: dict[type, None] = {}
 
     def walk(current: type) -> None:
@@ -132,9 +136,10 @@ def classes_of(cls: type) -> tuple[type, ...]:
 def values_in(
     item: Any, place: str, is_wanted: Callable[[Meta], object]
 ) -> Iterator[tuple[str, Any, Meta]]:
-    """Yield place, value and field of what is set in ``item`` and below it, if ``is_wanted``.
+    """Yield key path, value and metadata of each set field that ``is_wanted`` selects, recursively.
 
-    The items of a list come one by one, and an object before what it holds.
+    ``place`` is the key path of ``item``. List items are yielded one by one, and an object before
+    its fields.
     """
     cls: Any = type(item)
     for name, meta in fields_of(cls):
@@ -149,40 +154,40 @@ def values_in(
 
 
 def optional_field(kind: str, doc: str, example: Any = None, **rest: Any) -> Any:
-    """Return a field that may stay unsaid: None then; an empty list, mapping or object.
+    """Declare a key that may be unset; it is then None, or an empty list, mapping or object.
 
-    What is unsaid is neither enforced nor given a default of ours.
+    kvmha neither enforces an unset key nor gives it a default of its own.
     """
     empty: Any = () if rest.get("many") else dict if kind == "scalars" else rest.get("of")
     return field(kind, doc, example=example, default=empty, **rest)
 
 
 def reloadable_field(kind: str, doc: str, example: Any = None, **rest: Any) -> Any:
-    """Return such a field of corosync.conf, a change of which a running corosync takes over."""
+    """Declare an optional key of corosync.conf that a running corosync applies at a reload."""
     return optional_field(kind, doc, example, reloadable=True, **rest)
 
 
 def allow(doc: str) -> Any:
-    """Return a field that names a level of disruption, as ``core.change`` has them."""
+    """Declare a key whose value is a disruption level (see ``core.change``)."""
     return field("text", doc, default="none", choices=LEVELS, example="resource_restart")
 
 
 def permission(doc: str) -> Any:
-    """Return such a field that may also say whom a level is allowed for: {level: [names]}."""
+    """Declare a key whose value is a disruption level, or {level: [VM or node names]}."""
     return field("permission", doc, default="none", choices=LEVELS, example="resource_restart")
 
 
 def state(doc: str, example: str = "absent") -> Any:
-    """Return the field ``state`` of something that the pillar can have removed."""
+    """Declare the key ``state``, whose value is ``present`` or ``absent``."""
     return field("text", doc, default=PRESENT, choices=(PRESENT, "absent"), example=example)
 
 
 class Removable:
-    """What has a field ``state``."""
+    """Base class of pillar objects that can be removed with ``state: absent``."""
 
     state: str
 
     @property
     def present(self) -> bool:
-        """Whether the pillar wants it."""
+        """Whether the object should exist, that is, its ``state`` is ``present``."""
         return self.state == PRESENT

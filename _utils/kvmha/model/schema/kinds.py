@@ -1,4 +1,4 @@
-"""Reading one value: from what pillar, YAML and Uyuni's forms hand over to what we keep."""
+"""Validation and conversion of a single value from the pillar, YAML or a Uyuni form."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from kvmha.model.schema.fields import Meta
 _Amount = TypeVar("_Amount", int, timedelta)
 
 MASK = "**********"
-# The code of a value that YAML reads as something else than the text that it is.
+# The error code for text that needs quotes, because YAML reads it as another type.
 UNQUOTED = "UNQUOTED"
 # A number with a unit whose point may separate thousands: 8.192MiB.
 THOUSANDS = re.compile(r"\s*[1-9]\d{0,2}\.\d{3}\s*([A-Za-z])")
@@ -25,17 +25,17 @@ _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
 _NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 _WHOLE = re.compile(r"[+-]?\d{1,15}(\.0*)?\Z")
 _VISIBLE = re.compile(r"[ -~]*\Z")
-# Categories of Unicode that nobody sees, or that some programs take for the end of a line.
+# Unicode categories that are invisible, or that some programs treat as the end of a line.
 _HIDDEN = ("Cc", "Cf", "Zl", "Zp", "Zs")
-_EXACT = 2**53  # whole numbers beyond lose digits where JSON keeps them as fractions
-_TRUTHS = (("on", "off"), ("yes", "no"))
+_EXACT = 2**53  # larger integers lose digits if JSON stores them as floats
+_BOOLEAN_SPELLINGS = (("on", "off"), ("yes", "no"))
 _QUOTES = "put it in quotes, exactly as it is written in the pillar"
 _UNITS = ("ms", "s", "min")
-_ALIKE = 3  # units that give times as far from the usual one as each other, by this factor
+_ALIKE = 3  # a hint offers each unit that fits the typical value within this factor of the best
 
 
 class Unreadable(Exception):
-    """A value that is not of its kind: the parts of a Problem, still without its place."""
+    """A value is invalid for its type. The caller adds the key to make a Problem of it."""
 
     def __init__(self, message: str, hint: str = "", code: str = "WRONG_KIND") -> None:
         super().__init__(message)
@@ -45,36 +45,36 @@ class Unreadable(Exception):
 
 
 def read(value: Any, meta: Meta) -> Any:
-    """Return ``value`` as the kind of ``meta`` keeps it; raise Unreadable when it is not one."""
+    """Convert ``value`` to the type that ``meta`` declares; raise Unreadable if it is invalid."""
     parsed = _READERS[meta.kind](value, meta)
     if meta.choices and not isinstance(parsed, dict) and parsed not in meta.choices:
-        raise _no_choice(parsed, meta)
+        raise _choice_error(parsed, meta)
     return parsed
 
 
 def is_list(value: Any) -> bool:
-    """Tell whether ``value`` is a list in the pillar's sense: text is none."""
+    """Return True if ``value`` is a sequence other than a string or bytes."""
     return isinstance(value, Sequence) and not isinstance(value, (str, bytes))
 
 
 def is_masked(value: Any) -> bool:
-    """Tell whether ``value``, or one in it, is what ``pillar.get`` of Salt 3008 puts there."""
+    """Return True if ``value``, or a value in it, is the mask of Salt 3008's ``pillar.get``."""
     if isinstance(value, str):
         return value == MASK
     return isinstance(value, Mapping) and MASK in value.values()
 
 
 def example(meta: Meta) -> str:
-    """Return the hint ``for example ...``, or nothing; one item where the field is a list."""
+    """Return the hint ``for example ...``, with one item for a list; empty without an example."""
     shown = meta.example[0] if meta.many and is_list(meta.example) else meta.example
     return f"for example {shown}" if shown is not None else ""
 
 
 def described(value: Any, meta: Meta | None = None) -> str:
-    """Return what ``value`` is, in words for a message.
+    """Describe ``value`` for an error message, such as ``a list`` or ``a string of 8 characters``.
 
-    It is quoted only where ``meta`` says that no password can stand there: not where a mapping
-    belongs, say, whose text may be all that somebody meant to write into it.
+    The value is quoted only if ``meta`` shows that it cannot be a password. For example, a string
+    in the place of a mapping may contain everything that was meant to go into the mapping.
     """
     if value is None:
         return "nothing"
@@ -90,10 +90,10 @@ def described(value: Any, meta: Meta | None = None) -> str:
 
 
 def one_line(text: str) -> str:
-    """Return ``text``; raise Unreadable for a line break, and for what nobody can see in it.
+    """Return ``text``; raise Unreadable if it contains a line break or an invisible character.
 
-    The one guard of all files that have a line for each value. A no-break space or a line
-    separator of Unicode comes along when text is copied from a page.
+    This is the only guard for all generated files that have one value per line. No-break spaces and
+    Unicode line separators come with text that is copied from a web page.
     """
     if _VISIBLE.match(text):
         return text
@@ -105,14 +105,14 @@ def one_line(text: str) -> str:
 
 
 def _character(char: str) -> str:
-    """Return what a character is called: a line break, ``U+00A0 NO-BREAK SPACE``."""
+    """Name a character for a message: ``a line break``, ``U+00A0 NO-BREAK SPACE``."""
     if char in "\r\n":
         return "a line break"
     return f"U+{ord(char):04X} {unicodedata.name(char, 'control character')}"
 
 
-def _no_choice(value: Any, meta: Meta) -> Unreadable:
-    """Return the mistake of a value that is none of its field's words; quotes do not help it."""
+def _choice_error(value: Any, meta: Meta) -> Unreadable:
+    """Return the error for a value that is not among its field's choices, even with quotes."""
     text = ("yes" if value else "no") if isinstance(value, bool) else str(value)
     listed, description = ", ".join(filter(None, meta.choices)), described(value, meta)
     message = f"expected one of {listed}, found {description}"
@@ -122,14 +122,14 @@ def _no_choice(value: Any, meta: Meta) -> Unreadable:
     return Unreadable(message, hint, "NOT_A_CHOICE")
 
 
-def _no_text(value: Any, meta: Meta, expected: str = "text") -> Unreadable:
-    """Return the mistake of a value of which YAML made something else than text.
+def _not_text_error(value: Any, meta: Meta, expected: str = "text") -> Unreadable:
+    """Return the error for a value that should be text, but that YAML has read as another type.
 
-    What was typed is known to the file alone: ``no`` and ``off`` are one to YAML, so are ``007``
-    and ``7``. No quotes make a path or an address of it.
+    The original spelling is lost: YAML reads ``no`` like ``off``, and ``007`` like ``7``. The hint
+    does not suggest quotes for a path or an address, because they would not make it valid.
     """
     if meta.choices:
-        return _no_choice(value, meta)
+        return _choice_error(value, meta)
     message = f"expected {expected}, found {described(value, meta)}"
     if _is_compound(value) or meta.kind in ("address", "path", "device") or ":" in meta.xml:
         return Unreadable(message, example(meta))
@@ -141,19 +141,19 @@ def _read_text(value: Any, meta: Meta) -> str:
         spellings = ("on", "yes") if value else ("off", "no")
         value = next((spelling for spelling in spellings if spelling in meta.choices), value)
     if not isinstance(value, str):
-        raise _no_text(value, meta)
-    return _fit_for_xml(one_line(value.strip()))
+        raise _not_text_error(value, meta)
+    return _check_xml_characters(one_line(value.strip()))
 
 
 def _read_word(value: Any, meta: Meta) -> str:
     if isinstance(value, bool):
-        return _truth(value, meta)
+        return _boolean_text(value, meta)
     if isinstance(value, float) and value.is_integer() and abs(value) < _EXACT:
         value = int(value)
     lost = isinstance(value, float) and (abs(value) >= _EXACT or not math.isfinite(value))
     if lost or not isinstance(value, (str, int, float)):
-        raise _no_text(value, meta, "a single value")
-    text = _fit_for_xml(str(value))
+        raise _not_text_error(value, meta, "a single value")
+    text = _check_xml_characters(str(value))
     if not (meta.xml or meta.lines):
         text = one_line(text.strip())
     if ":" in meta.xml and text.count(":") not in (1, 2):
@@ -161,21 +161,21 @@ def _read_word(value: Any, meta: Meta) -> str:
     return text
 
 
-def _truth(value: bool, meta: Meta) -> str:
-    """Return a boolean in the words of its field; raise Unreadable where it means none.
+def _boolean_text(value: bool, meta: Meta) -> str:
+    """Return a YAML boolean as text in its field's spelling, such as ``on`` or ``true``.
 
-    ``id: no`` is no truth but a name that YAML took for one.
+    Raises Unreadable if the field takes no boolean: ``id: no`` is a name that YAML has misread.
     """
     if holds_truths(meta):
         return str(value).lower()
-    for spellings in _TRUTHS:
+    for spellings in _BOOLEAN_SPELLINGS:
         if meta.example in spellings:
             return spellings[0] if value else spellings[1]
-    raise _no_text(value, meta)
+    raise _not_text_error(value, meta)
 
 
 def holds_truths(meta: Meta) -> bool:
-    """Tell whether true and false are values of a field of words; elsewhere they are a mistake."""
+    """Return True if a field of the kind ``word`` accepts true and false as values."""
     return isinstance(meta.example, bool) or meta.xml.endswith("@value")
 
 
@@ -183,7 +183,7 @@ def _is_compound(value: Any) -> bool:
     return value is None or isinstance(value, Mapping) or is_list(value)
 
 
-def _fit_for_xml(text: str) -> str:
+def _check_xml_characters(text: str) -> str:
     if bad := _NOT_XML.search(text):
         raise Unreadable(f"contains {bad[0]!r}, which XML does not allow", "remove it")
     return text
@@ -226,7 +226,7 @@ def _read_duration(value: Any, meta: Meta) -> timedelta:
     try:
         time = values.parse_duration(text)
     except values.NoUnit:
-        hint = _with_unit(text.strip(), meta) or example(meta)
+        hint = _unit_hint(text.strip(), meta) or example(meta)
         raise Unreadable(f"{text!r} has no unit", hint, "BAD_DURATION") from None
     except ValueError:
         message = f"expected a duration, found {described(value, meta)}"
@@ -236,10 +236,10 @@ def _read_duration(value: Any, meta: Meta) -> timedelta:
     return _within(time, meta, values.duration)
 
 
-def _with_unit(number: str, meta: Meta) -> str:
-    """Return the hint for a duration without its unit: what comes near the usual time there.
+def _unit_hint(number: str, meta: Meta) -> str:
+    """Return a hint that suggests the units which bring ``number`` close to the typical value.
 
-    Nothing for what is no time at all in any unit.
+    The hint is empty if the number rounds to zero in every unit.
     """
     usual = usual_time(meta)
     times = {f"{number}{unit}": values.parse_duration(f"{number}{unit}") for unit in _UNITS}
@@ -249,7 +249,7 @@ def _with_unit(number: str, meta: Meta) -> str:
 
 
 def usual_time(meta: Meta) -> timedelta:
-    """Return the time that is usual in a field of durations: that of its example."""
+    """Return the typical value of a duration field, which is its example."""
     return values.parse_duration(meta.example)
 
 
@@ -312,15 +312,15 @@ def _read_scalars(value: Any, meta: Meta) -> dict[str, str | int | bool]:
             part = "element" if meta.xml.endswith("#") else "attribute"
             raise Unreadable(f"{key!r} is not a valid XML {part} name", example(meta))
         for text in (str(key), str(item)):
-            _fit_for_place(text, meta)
+            _check_mapping_text(text, meta)
         scalars[str(key)] = item
     return scalars
 
 
-def _fit_for_place(text: str, meta: Meta) -> None:
-    """Raise Unreadable for a text of a free mapping that its file cannot hold."""
-    if not meta.key:  # what is for corosync.conf is no XML
-        _fit_for_xml(text)
+def _check_mapping_text(text: str, meta: Meta) -> None:
+    """Raise Unreadable if a key or value of a free mapping is invalid in its target file."""
+    if not meta.key:  # values for corosync.conf do not go into XML
+        _check_xml_characters(text)
     if not (meta.xml or meta.key or meta.lines):
         one_line(text)
 
@@ -336,12 +336,12 @@ def _within(number: _Amount, meta: Meta, shown: Callable[[_Amount], str] = str) 
 
 
 def _read_permission(value: Any, meta: Meta) -> str | dict[str, tuple[str, ...]]:
-    """Return a level, or {level: names of those that it is allowed for}."""
+    """Read a disruption level, or a mapping {level: VM or node names}."""
     if not isinstance(value, Mapping):
         return _read_text(value, meta)
     for level, names in value.items():
         if level not in meta.choices:
-            raise _no_choice(level, meta)
+            raise _choice_error(level, meta)
         if not is_list(names) or not all(isinstance(name, str) for name in names):
             raise Unreadable(f"{level}: expected a list of names", f"{level}: [db1]")
     return {str(level): tuple(names) for level, names in value.items()}

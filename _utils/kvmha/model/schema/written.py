@@ -1,4 +1,4 @@
-"""A value the way the pillar writes it, and each kind of value in words."""
+"""Formatting of model values in pillar notation, and descriptions of their types for the manual."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from kvmha.model.schema.fields import Meta
 
 # Text that YAML reads as text without quotes: words and paths, 5s and 2GiB, IPv4 addresses.
 _PLAIN = re.compile(r"([A-Za-z/][A-Za-z0-9_./-]*|\d+[A-Za-z]+|\d+(\.\d+){3})\Z")
-_WORDS = {"true", "false", "yes", "no", "on", "off", "y", "n", "null"}
+_YAML_KEYWORDS = {"true", "false", "yes", "no", "on", "off", "y", "n", "null"}
 
 
 @immutable
 class Kind:
-    """What people call a kind, and how a value of it is written in the pillar."""
+    """A value type's display name, and the function that converts a value to pillar notation."""
 
     label: str
     write: Callable[[Any], Any] = lambda value: value
@@ -43,7 +43,7 @@ KINDS = {
 
 
 def written(value: Any, meta: Meta) -> Any:
-    """Return what the pillar says for ``value``, which is as a class of the vocabulary keeps it.
+    """Convert ``value`` from the model's representation back to pillar notation.
 
     A ``timedelta`` of five seconds becomes ``5s``; None stays None.
     """
@@ -54,12 +54,12 @@ def written(value: Any, meta: Meta) -> Any:
 
 
 def is_list(meta: Meta) -> bool:
-    """Tell whether the pillar says a list: sets of values may be one mapping in its place."""
+    """Return True if the key must be a list in the pillar; nvsets may also be a single mapping."""
     return meta.many and meta.kind != "nvsets"
 
 
 def limits(meta: Meta) -> str:
-    """Return the smallest and largest value of a key in words, or nothing."""
+    """Describe a key's range, such as ``from 1 to 9``; empty if it has no limits."""
     low, high = (
         None if limit is None else written(limit, meta) for limit in (meta.minimum, meta.maximum)
     )
@@ -74,13 +74,13 @@ def yaml_line(value: Any) -> str:
         return "{" + ", ".join(f"{key}: {yaml_line(item)}" for key, item in value.items()) + "}"
     if isinstance(value, (list, tuple)):
         return "[" + ", ".join(map(yaml_line, value)) + "]"
-    if isinstance(value, str) and _PLAIN.match(value) and value.lower() not in _WORDS:
+    if isinstance(value, str) and _PLAIN.match(value) and value.lower() not in _YAML_KEYWORDS:
         return value
     return json.dumps(value, ensure_ascii=False)
 
 
 def summary(cls: type) -> str:
-    """Return the first sentence of a class of the vocabulary, without its place.
+    """Return the first paragraph of a model class's docstring, without the leading pillar key.
 
     ````nodes[]``: one KVM host.`` becomes ``One KVM host.``
     """
@@ -89,7 +89,7 @@ def summary(cls: type) -> str:
 
 
 def place_of(cls: type) -> str:
-    """Return the place of a class in the pillar, in Markdown, or nothing: ```nodes[]```."""
+    """Return the pillar key that a model class's docstring starts with, in Markdown; or empty."""
     return _docstring(cls)[0]
 
 

@@ -1,4 +1,4 @@
-"""What the virtual machines stand on: the words of ``storage``."""
+"""Pillar keys of ``storage``: the shared disks and filesystems for the VMs."""
 
 from __future__ import annotations
 
@@ -51,17 +51,17 @@ class Filesystem:
 
     @property
     def is_shared(self) -> bool:
-        """Whether all nodes mount it at once."""
+        """Whether this is a cluster filesystem, which all nodes mount at once."""
         return self.type in SHARED
 
     @property
     def resource(self) -> str:
-        """The id of what mounts it in Pacemaker: a clone where all nodes do."""
+        """The ID of the Pacemaker resource that mounts it; the clone for a cluster filesystem."""
         return f"fs-{self.name}-clone" if self.is_shared else f"fs-{self.name}"
 
     @property
     def maker(self) -> str:
-        """The execution module and state that make it: ``ocfs2``, ``gfs2`` or ``filesystem``."""
+        """The Salt module that formats the filesystem: ``ocfs2``, ``gfs2`` or ``filesystem``."""
         return self.type if self.is_shared else "filesystem"
 
 
@@ -121,12 +121,12 @@ class Storage:
 
     @property
     def has_san(self) -> bool:
-        """Tell whether disks come to a node only after a login, or get their names by multipath."""
+        """True if iSCSI targets or multipath are configured."""
         return bool(self.iscsi.targets) or self.multipath.used
 
     @property
     def uses_ocfs2(self) -> bool:
-        """Whether there is a filesystem of that type."""
+        """Whether any filesystem is OCFS2."""
         return any(filesystem.type == "ocfs2" for filesystem in self.filesystems)
 
     @property

@@ -1,4 +1,4 @@
-"""Disks over the network: the words of ``storage.iscsi``."""
+"""Pillar keys of ``storage.iscsi``: initiator names and targets."""
 
 from __future__ import annotations
 
@@ -101,9 +101,9 @@ class Iscsi:
 
 
 def portal(text: str) -> tuple[str, int]:
-    """Return address and port of a portal; raise ValueError where ``text`` is none.
+    """Parse an iSCSI portal into IP address and port; raise ValueError if it is invalid.
 
-    An address, not a name: open-iscsi files its records under what is said here.
+    Host names are rejected, because open-iscsi stores its node records under this address.
     """
     head, colon, tail = text.rpartition(":")
     bare = text.startswith("[") and text.endswith("]")

@@ -1,4 +1,4 @@
-"""How OCFS2's nodes know of each other: the words of ``storage.ocfs2``."""
+"""Pillar keys of ``storage.ocfs2``: the OCFS2 cluster stack and its timeouts."""
 
 from __future__ import annotations
 

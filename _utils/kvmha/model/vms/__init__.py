@@ -1,4 +1,4 @@
-"""The virtual machines and the daemon that runs them: the words of ``vms`` and ``libvirt``."""
+"""Pillar keys of ``vms``, ``vm_defaults`` and ``libvirt``."""
 
 from __future__ import annotations
 
@@ -144,7 +144,7 @@ class VmDefaults:
 class Vm(Removable):
     """``vms[]``: one highly available virtual machine."""
 
-    # With ``state: absent`` these are 0 unless they are given: the VM keeps what it runs with.
+    # With ``state: absent`` these default to 0, which means that the VM keeps its current value.
     OPTIONAL_IF_ABSENT: ClassVar[tuple[str, ...]] = ("memory", "stop_timeout")
 
     name: str = field("name", "Name of the virtual machine.", example="db1")

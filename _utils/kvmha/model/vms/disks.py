@@ -1,4 +1,4 @@
-"""Where a virtual machine's disks are and what is on them: the words of ``vms[].disks``."""
+"""Pillar keys of ``vms[].disks``, ``vms[].seed`` and ``vms[].install``."""
 
 from __future__ import annotations
 
@@ -90,7 +90,7 @@ class Disk:
 
     @property
     def place(self) -> str:
-        """What the pillar calls it: the file, volume or device."""
+        """The disk's ``file``, ``volume`` or ``device``, whichever is set."""
         return self.file or self.volume or self.device
 
     @property
@@ -178,15 +178,15 @@ class Install:
 
     @property
     def is_wanted(self) -> bool:
-        """Whether there is an installer at all."""
+        """Whether an installer is configured."""
         return bool(self.iso or self.kernel)
 
     @property
     def is_by_hand(self) -> bool:
-        """Whether the installer is only a CD, from which the VM boots under the cluster."""
+        """Whether the installation is manual: the cluster just boots the VM from the CD."""
         return bool(self.iso) and not (self.answers or self.cmdline)
 
     @property
     def is_unattended(self) -> bool:
-        """Whether the installer is a task, after which the cluster gets the VM."""
+        """Whether the installer runs as a background task, before the cluster manages the VM."""
         return self.is_wanted and not self.is_by_hand

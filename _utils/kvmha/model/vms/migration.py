@@ -1,4 +1,4 @@
-"""How virtual machines move live from node to node: the words of ``libvirt.migration``."""
+"""Pillar keys of ``libvirt.migration``: live migration between the nodes."""
 
 from __future__ import annotations
 
@@ -101,5 +101,5 @@ def is_tunnelled(options: str) -> bool:
 
 
 def needs_tls(options: str) -> bool:
-    """Return True if these options of virsh leave the encryption to kvmha."""
+    """Return True if these ``virsh migrate`` options have neither ``--tunnelled`` nor ``--tls``."""
     return not is_tunnelled(options) and "--tls" not in options.split()

@@ -1,4 +1,4 @@
-"""What is asked of a guest to know that it works: the words of ``vms[].monitor``."""
+"""Pillar keys of ``vms[].monitor`` and ``vms[].watchdog``: health checks of a guest."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ class HttpProbe:
 
     @property
     def has_tls(self) -> bool:
-        """Whether the URL is one of HTTPS."""
+        """Whether the URL uses HTTPS."""
         return self.url.startswith("https:")
 
 
