@@ -1,4 +1,4 @@
-"""The problems of the nodes: membership, links, fencing and services."""
+"""Health checks of the nodes: membership, links, fencing and services."""
 
 from __future__ import annotations
 
@@ -27,18 +27,18 @@ from kvmha.observing.problems.status import Status
 from kvmha.stack.corosync.quorum import Partition
 from kvmha.stack.host.desired_boot import HINT as WAITING_HINT
 
-_LATE = 900  # seconds that a message may wait
+_LATE = 900  # seconds after which an undelivered notification is a problem
 
 
 def silent(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the nodes that do not answer."""
+    """Report the nodes that do not respond over Salt."""
     names = [node.name for node in status.snapshot.nodes if not node.answered]
     if names:
         yield Problem(", ".join(names), "no response over Salt", code="NODE_SILENT")
 
 
 def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield why not all nodes are members that have quorum."""
+    """Report stopped corosync, partitions, missing members, lost quorum and lost qdevice votes."""
     yield from _without_corosync(status)
     if len(status.partitions) > 1:
         yield _partitioned(status.snapshot, status.partitions)
@@ -47,7 +47,7 @@ def membership(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         away = [node.name for node in spec.nodes if node.name not in members]
         away = [name for name in away if not status.snapshot.reason_of(name)]
         if away and members:
-            text = f"not a member of the cluster{_fate_of_vms(status, away)}"
+            text = f"not a member of the cluster{_effect_on_vms(status, away)}"
             yield Problem(", ".join(away), text, code="NODE_AWAY")
     for name, own in status.snapshot.each(Membership).items():
         if own.running and not own.quorate:
@@ -76,8 +76,8 @@ def _without_corosync(status: Status) -> Iterator[Problem]:
         yield Problem(name, text, hint, "COROSYNC_STOPPED")
 
 
-def _fate_of_vms(status: Status, away: list[str]) -> str:
-    """Return what the absence of these nodes means for the VMs, if the others know that."""
+def _effect_on_vms(status: Status, away: list[str]) -> str:
+    """Return a message suffix on how the loss of the nodes ``away`` affects the VMs, if known."""
     snapshot = status.snapshot
     vms = [vm for vm in status.vms if not snapshot.is_stopped(vm.resource)]
     if not (snapshot.quorate_view and vms):
@@ -95,7 +95,7 @@ def _fate_of_vms(status: Status, away: list[str]) -> str:
 
 
 def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the members that the pillar does not have: they may run VMs, and have old votes."""
+    """Report cluster members that are not in the pillar: they may still run VMs and have votes."""
     members = {name for it in status.snapshot.each(Membership).values() for name in it.members}
     for name in sorted(members - {it.name for it in spec.nodes}):
         text = "is still a cluster member, but no longer listed in nodes"
@@ -108,7 +108,7 @@ def end_maintenance_command(node: str) -> str:
 
 
 def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the nodes that ``kvmha.stop`` has stopped."""
+    """Report the nodes whose cluster services are masked, as after ``kvmha.stop``."""
     if names := [name for name, host in status.snapshot.each(Host).items() if host.held]:
         hint = f"salt-run kvmha.start confirm={spec.cluster.name}"
         out = (name for name in names if status.snapshot.reason_of(name, needs_quorum=False))
@@ -118,7 +118,7 @@ def held(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def switching(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the nodes whose corosync would start with another key than the one in use."""
+    """Report an unfinished key rotation: nodes whose corosync would restart with another key."""
     if names := [node for node, key in status.snapshot.each(Authkey).items() if key.switching]:
         text = "the key rotation is unfinished: a node that restarts now cannot rejoin"
         hint = f"salt-run kvmha.rotate_key live=True confirm={spec.cluster.name}"
@@ -126,7 +126,10 @@ def switching(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield that Pacemaker has nothing but orphans: new fencing devices would reset their hosts."""
+    """Report a CIB that seems erased, because all its resources are orphans.
+
+    New fencing devices would then reset the hosts of those resources.
+    """
     for view in status.snapshot.views.values():
         orphans = {name for name, states in view.troubles.items() if "orphaned" in states}
         if orphans and orphans == set(view.resources):
@@ -149,7 +152,7 @@ def _partitioned(snapshot: Snapshot, partitions: tuple[Partition, ...]) -> Probl
 
 
 def _partition_text(snapshot: Snapshot, part: Partition) -> str:
-    """Return a partition in words: ``ha-host1, ha-host2 (quorate, DC ha-host1)``."""
+    """Describe a partition: ``ha-host1, ha-host2 (quorate, DC ha-host1)``."""
     details = ["quorate" if part.quorate else "no quorum"]
     if snapshot.knows_dc(part):
         details.append(f"DC {part.dc}" if part.dc else "no DC")
@@ -157,7 +160,7 @@ def _partition_text(snapshot: Snapshot, part: Partition) -> str:
 
 
 def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield where Pacemaker does not run, or not with all members."""
+    """Report stopped Pacemaker, a missing or disputed DC, and pending or offline members."""
     snapshot = status.snapshot
     crms = {
         name: it for name, it in snapshot.each(Crm).items() if snapshot.node(name).runs_corosync
@@ -181,7 +184,7 @@ def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def _is_offline(status: Status, view: Crm, name: str) -> bool:
-    """Tell whether the member ``name`` is offline in ``view``, and has not said so itself."""
+    """Return True if ``view`` shows ``name`` offline, unless it reports Pacemaker as stopped."""
     own = known(status.snapshot.node(name).crm)
     return name not in view.online and (own is None or own.running)
 
@@ -192,7 +195,7 @@ def _flagged(observer: str, view: Crm, flag: str, code: str) -> Iterator[Problem
 
 
 def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the links that are down within a partition: between two, that is what made them."""
+    """Report corosync links that are down within a partition; between partitions, they all are."""
     for link in status.links:
         if not link.broken:
             continue
@@ -206,7 +209,7 @@ def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def fencing(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield why a node could not be fenced, and who has to be."""
+    """Report disabled fencing, unclean nodes, inactive fencing devices and SBD failures."""
     for observer, view in status.snapshot.views.items():
         names = ("stonith_enabled", "fencing_enabled")  # until, and since Pacemaker 3.0.2
         if any(view.options.get(name) is False for name in names):
@@ -229,14 +232,14 @@ def fencing(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def fencing_failed(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the nodes whose last fencing failed: that stays so until one succeeds."""
+    """Report the nodes whose last fencing failed. The problem remains until a fencing succeeds."""
     for proof in status.ledger:
         if proof.failed:
             yield Problem("", f"the last fencing of {proof.node} failed", code="FENCING_FAILED")
 
 
 def disks_spared(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the SBD disks that a node cannot read, while it can still fence with the others."""
+    """Report unreadable SBD disks on nodes that can still fence with the remaining disks."""
     for node in status.snapshot.nodes:
         if not _is_lost(node):
             hint = "check the SAN paths: fencing fails if another disk is lost"
@@ -263,7 +266,10 @@ def _unreadable(node: ObservedNode) -> Iterator[Problem]:
 
 
 def _slots(node: ObservedNode, judged: dict[str, set[str]]) -> Iterator[Problem]:
-    """A message is no fault if its host was removed, is out of service, or uses other disks."""
+    """Report missing SBD slots, and slots that hold a message.
+
+    A message is ignored if its host was removed, is out of service, or uses other disks.
+    """
     for disk, slots in read.slots.items() if (read := known(node.sbd_disks)) else ():
         if node.name not in slots:
             text = f"{node.name} has no slot on SBD disk {disk}"
@@ -275,7 +281,7 @@ def _slots(node: ObservedNode, judged: dict[str, set[str]]) -> Iterator[Problem]
 
 
 def files(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the files that all nodes have to have, and that differ."""
+    """Report configuration files that are missing on a node, or differ between nodes."""
     digests: dict[str, dict[str, str]] = {}
     for node, found in status.snapshot.each(Examination).items():
         for path, digest in found.files.items():
@@ -291,7 +297,7 @@ def files(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def faults(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the faults that the cluster's own programs find."""
+    """Report the faults that the cluster's own diagnostic tools have found."""
     for node, found in status.snapshot.each(Examination).items():
         for program, lines in found.faults.items():
             for line in lines:
@@ -299,13 +305,13 @@ def faults(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def drift(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the parts of nodes that are not as the pillar says, where they were compared."""
+    """Report the parts of each node that were compared with the pillar, and differ from it."""
     for where in status.drift:
         yield Problem("", f"{where} differs from the pillar", code="DRIFT")
 
 
 def uplinks(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the uplinks and the bond members that a host has lost."""
+    """Report the uplinks and bond members that are down on a host."""
     for node, network in status.snapshot.each(Network).items():
         for fault in network.link_faults:
             text = f"{fault.link} is down, or was within the last minute"
@@ -316,7 +322,7 @@ def uplinks(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def sick_hosts(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the hosts that cannot start VMs. Pacemaker knows of those whose minion is silent."""
+    """Report hosts that cannot start VMs, using Pacemaker's view if a minion does not respond."""
     found = status.snapshot.each(Services).items()
     present = {node: "; ".join(it.host_faults) for node, it in found if it.host_faults}
     hint = "on the node: df -h; journalctl -u kvmha-notifications"
@@ -326,7 +332,7 @@ def sick_hosts(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def units(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield a dead watcher, each stopped timer, and each service whose last run has failed."""
+    """Report kvmha's failed systemd units: a dead watcher, a stopped timer, or a failed run."""
     for node, services in status.snapshot.each(Services).items():
         for unit, fault in services.failed_units.items():
             hint = f"{DEPLOY}; for the cause, on the node: journalctl -u {short(unit, 50)}"
@@ -334,7 +340,7 @@ def units(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def undelivered(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the recipients for whom a node has an old message."""
+    """Report notifications that a node has not delivered for 15 minutes, by recipient."""
     for node, events in status.snapshot.each(Events).items():
         for to, delay in events.undelivered.items():
             if delay.seconds >= _LATE:

@@ -1,6 +1,6 @@
-"""Gates: the checks that have to pass after a stage of the main job.
+"""Gates: the health checks that must pass after each stage of a deployment.
 
-They are those of the status, see ``kvmha.observing.problems.checks``.
+The status uses the same checks: see ``kvmha.observing.problems.checks``.
 """
 
 from __future__ import annotations
@@ -24,7 +24,11 @@ from kvmha.stack.resources.retries import GIVEN_UP
 
 @immutable
 class Gate:
-    """Names from ``checks.CHECKS``, and the time until the gate is given up."""
+    """Health checks that must pass before a deployment continues.
+
+    ``checks`` are keys of ``checks.CHECKS``. ``deadline`` returns how long to wait for them, and
+    ``waits_for`` describes the condition in messages.
+    """
 
     checks: tuple[str, ...]
     deadline: Callable[[ClusterSpec], timedelta]
@@ -33,27 +37,28 @@ class Gate:
 
     @property
     def needs(self) -> frozenset[Aspect]:
-        """The aspects to ask for; a validation also reports on the guests."""
+        """The facts to query from the nodes; a validation also needs those about the guests."""
         return needs_of(self.checks) | (guests.NEEDS if self.is_validation else frozenset())
 
     @property
     def is_thorough(self) -> bool:
-        """Whether nodes have to look at what takes longer to see."""
+        """Whether the gate includes the slow ``examination`` check."""
         return "examination" in self.checks
 
     @property
     def quick(self) -> Gate:
-        """This gate without the examination, which a plan does not ask for."""
+        """A copy of this gate without the slow ``examination`` check, which a plan skips."""
         return replace(self, checks=tuple(it for it in self.checks if it != "examination"))
 
     def interval(self, spec: ClusterSpec) -> float:
-        """Return the seconds between two looks, which slow down hosts that start many VMs."""
+        """Return the polling interval in seconds; longer with many VMs, as polls slow starts."""
         return 2 if self.is_validation else min(max(2, len(spec.vms) / 10), 15)
 
     def problems(self, spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
-        """Return the problems that keep the gate closed.
+        """Return the problems that keep the gate from passing.
 
-        The problem of a single VM counts only at a gate for VMs, and unless the VM is excused.
+        A problem of a single VM counts only if the gate checks VMs, and not if the VM is exempt
+        (``Snapshot.is_excused``).
         """
         return tuple(
             problem
@@ -65,13 +70,16 @@ class Gate:
     def problems_among(
         self, spec: ClusterSpec, snapshot: Snapshot, names: Sequence[str]
     ) -> list[Problem]:
-        """Return the same for the nodes ``names``; other nodes and undeployed VMs may be absent."""
+        """Return the gate's problems on the nodes ``names`` only.
+
+        Undeployed VMs are ignored, and so are absent nodes if all of ``names`` are members.
+        """
         snapshot = replace(snapshot, nodes=tuple(map(snapshot.node, names)))
         expected = {NOT_DEPLOYED, *["NODE_AWAY"] * all(map(snapshot.is_member, names))}
         return [item for item in self.problems(spec, snapshot) if item.code not in expected]
 
 
-# What one stage has brought, the next one needs: a gate looks at all that came before.
+# Each stage depends on the earlier ones, so each gate repeats their checks.
 _MEMBERS = ("answers", "membership")
 _FENCING = (*_MEMBERS, "fencing", "resources")
 _STORAGE = (*_FENCING, "disks", "storage")
@@ -119,7 +127,7 @@ GATES = {
 
 
 def is_final(problems: Iterable[Problem]) -> bool:
-    """Tell whether a gate with these ``problems`` should fail now: no node is left to try."""
+    """Return True if waiting is pointless: Pacemaker has no node left to try for a resource."""
     return any(problem.code == GIVEN_UP for problem in problems)
 
 

@@ -1,7 +1,8 @@
-"""The guest inside a VM: whether it answered, and whether it lost its power.
+"""Health of the guest inside a VM: whether it responds, and whether it was forced off.
 
-A guest has answered when it wrote to its serial line between two looks, or when Pacemaker's checks
-of its ``monitor`` pass. QEMU's CPU time proves nothing: it also grows with a blank disk.
+A guest responds if it wrote to its serial console between two snapshots of the cluster's state, or
+if Pacemaker's checks of its ``monitor`` pass. QEMU's CPU time proves nothing: it also grows with a
+blank disk.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ from kvmha.observing.problems import pinned
 ANSWERS, UNCHECKED, FAILS = "guest answers", "guest not checked", "guest check fails"
 GUEST_CHECK_FAILED = "GUEST_CHECK_FAILED"
 _FEW, _MANY = 3, 10  # VMs
-# The aspects for a verdict.
+# The facts that ``verdict`` needs from the nodes.
 NEEDS = BASIC | {Aspect.CONFIGURATION, Aspect.STORAGE, Aspect.RESTARTS, Aspect.SERIAL}
 
 
@@ -44,8 +45,9 @@ def with_serial(spec: ClusterSpec) -> list[str]:
 def passes_monitor(snapshot: Snapshot, vm: str) -> bool:
     """Return True if Pacemaker checks the guest of ``vm``, and the last check passed.
 
-    A start waits for the checks. Maintenance suspends them, and shows as unmanaged. A monitor also
-    passes while storage stalls, or the device for its check comes at the next start.
+    False while the monitor's success proves nothing: during a start, which waits for the checks; in
+    maintenance, which suspends them and shows as unmanaged; while storage stalls; and while the
+    device that the check needs is only added at the next start.
     """
     resource = snapshot.resource_of(vm)
     pending = (line for it in snapshot.each(Restarts).values() for line in it.pending.get(vm, ()))
@@ -92,7 +94,7 @@ def _has_written(before: Snapshot, now: Snapshot, vm: str) -> bool:
 
 
 def verdict(spec: ClusterSpec, before: Snapshot, now: Snapshot, vm: str) -> str:
-    """Return ANSWERS, FAILS or UNCHECKED, by two looks."""
+    """Return the health of the guest of ``vm`` between two polls: ANSWERS, FAILS or UNCHECKED."""
     if vm in _failures(now):
         return FAILS
     wrote = vm in with_serial(spec) and _has_written(before, now, vm)
@@ -100,14 +102,14 @@ def verdict(spec: ClusterSpec, before: Snapshot, now: Snapshot, vm: str) -> str:
 
 
 def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
-    """Return where each VM runs and if its guest answered; many that are alike get one sentence."""
+    """Return a line for each VM with its host and guest health; group many in the same state."""
     places = now.places
     states = {
         vm: transition.text(vm).removeprefix(vm)
         if (transition := now.transition(now.resource_of(vm)))
         else f" runs on {', '.join(places[vm])}, {verdict(spec, before, now, vm)}"
         if vm in places
-        else f" is {_off(now, vm)}"
+        else f" is {_inactive_state(now, vm)}"
         for vm in sorted({*places, *(vm.name for vm in spec.vms)})
     }
     counts = Counter(states.values() if len(states) > _MANY else ())
@@ -116,7 +118,7 @@ def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
     return named + [f"each of {count} VMs{text}" for text, count in alike.items()]
 
 
-def _off(snapshot: Snapshot, vm: str) -> str:
+def _inactive_state(snapshot: Snapshot, vm: str) -> str:
     if hosts := snapshot.unconfirmed(resource := snapshot.resource_of(vm)):
         return f"on {', '.join(hosts)}, by Pacemaker"
     if not snapshot.views and (reasons := snapshot.unknown(Aspect.HYPERVISOR)):
@@ -144,7 +146,7 @@ def state(snapshot: Snapshot, vm: str, serial: str) -> str:
 
 
 def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
-    """Yield one note for the running VMs whose guest nothing checks."""
+    """Yield one note that lists the running VMs without a guest health check."""
     blind = (vm.name for vm in spec.vms if vm.heartbeat != "serial" and not vm.monitor)
     if names := [name for name in blind if snapshot.hosts(name)]:
         hint = "set monitor, see docs/how-to/guest-monitoring.md"
@@ -152,7 +154,7 @@ def unchecked(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 
 
 def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Problem]:
-    """Yield the guests with ``heartbeat: serial`` that wrote nothing between two looks."""
+    """Report guests with ``heartbeat: serial`` that wrote nothing between two polls."""
     waiting = pinned.waiting(spec, now)
     for vm in with_serial(spec):
         is_expected = not now.is_stopped(vm_resource(vm)) and not now.is_excused(vm_resource(vm))
@@ -166,7 +168,7 @@ def standing(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> Iterator[Pro
 
 
 def _unread(snapshot: Snapshot, hosts: Iterable[str]) -> str:
-    """Return why one of ``hosts`` could not read heartbeats; nothing if all could."""
+    """Return why one of ``hosts`` could not read the serial heartbeats; empty if all could."""
     for node in map(snapshot.node, hosts):
         if isinstance(node.serial, Unknown):
             reason = node.serial.reason if node.answered else "no response"
@@ -175,5 +177,5 @@ def _unread(snapshot: Snapshot, hosts: Iterable[str]) -> str:
 
 
 def power_cut(host: str, time: int) -> str:
-    """Return the words after the name of a VM that ``host`` has forced off."""
+    """Return the message, to follow a VM's name, that ``host`` forced the VM off at ``time``."""
     return f"did not shut down: its power was cut on {host} at {utc(time)}"

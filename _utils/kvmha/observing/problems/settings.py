@@ -1,4 +1,4 @@
-"""Settings in force with which a failure would do harm: notes of the status, and no drill."""
+"""Checks for active settings that make a failure harmful: the status notes them, drills refuse."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ from kvmha.stack.fencing.desired_sbd import header
 from kvmha.stack.pacemaker.cib.document import SBD_BRIDGE
 
 _UNSAFE = "SETTING_UNSAFE"
-_MEND = "pacemaker.configured"
+_FIX = "pacemaker.configured"
 _WATCHDOG_LEAST = 5  # seconds; sbd(8): below, slow storage fences healthy nodes
 
 
 def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
-    """Yield the unsafe settings of the nodes that have reported theirs."""
+    """Report unsafe settings of corosync, SBD and Pacemaker on the nodes that have responded."""
     yield from _network_work(snapshot)
     disks = snapshot.each(SbdDisks)
     for node, settings in snapshot.each(Settings).items():
@@ -154,14 +154,14 @@ def _with_timeouts_in_force(spec: ClusterSpec, snapshot: Snapshot) -> ClusterSpe
 
 def _properties(spec: ClusterSpec, properties: Mapping[str, str]) -> Iterator[str]:
     least, name = timeouts.derive(spec), "stonith-watchdog-timeout"
-    yield from _short(properties, "stonith-timeout", least.stonith_timeout, default="60s")
+    yield from _check_minimum(properties, "stonith-timeout", least.stonith_timeout, default="60s")
     if bridge := properties.get(SBD_BRIDGE):
         yield (
             f"a change of the SBD disks is unfinished: fencing needs {bridge.replace(';', ' and ')}"
             " (hint: salt-run kvmha.deploy allow=cluster_stop)"
         )
     if spec.fencing.diskless and properties.get(name) != "-1":
-        yield from _short(properties, name, least.watchdog_fencing, default="0")
+        yield from _check_minimum(properties, name, least.watchdog_fencing, default="0")
     elif not spec.fencing.diskless and _time(properties.get(name, "0")) != ZERO:
         yield (
             f"{name} is {properties[name]} although fencing devices exist: a node is considered "
@@ -170,20 +170,20 @@ def _properties(spec: ClusterSpec, properties: Mapping[str, str]) -> Iterator[st
     if (policy := properties.get("no-quorum-policy", "").lower()) == "ignore":
         yield (
             f"no-quorum-policy is {policy}: a partition without quorum keeps running resources "
-            f"(hint: use freeze or stop; {_MEND})"
+            f"(hint: use freeze or stop; {_FIX})"
         )
 
 
 def _constraints(cib: CibSettings) -> Iterator[str]:
     for kind, resource, base in cib.lacking:
         if kind == "resource":
-            yield f"{resource} depends on {base}, which is not in the CIB (hint: {_MEND})"
+            yield f"{resource} depends on {base}, which is not in the CIB (hint: {_FIX})"
         else:
             relation = "starts after" if kind == "order" else "runs with"
-            yield f"no {kind} constraint ensures that {resource} {relation} {base} (hint: {_MEND})"
+            yield f"no {kind} constraint ensures that {resource} {relation} {base} (hint: {_FIX})"
 
 
-def _short(
+def _check_minimum(
     properties: Mapping[str, str], name: str, least: timedelta, *, default: str
 ) -> Iterator[str]:
     value = properties.get(name, default)

@@ -1,4 +1,4 @@
-"""The problems of disks, volumes and filesystems."""
+"""Health checks of disks, volumes and filesystems."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ from kvmha.stack.storage.format_health import _FULL, FILLING, check_command
 
 
 def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the disks that a node lacks, and those that are not the same one everywhere.
+    """Report shared disks that a node lacks, or that are not the same disk on all nodes.
 
     A missing SBD disk is reported as a fencing problem once sbd runs.
     """
-    wanted = set(paths(spec))  # a node whose pillar is another one may have looked at others
+    wanted = set(paths(spec))  # a node with a different pillar may have checked other disks
     facts = {
         node: HostDisks(it.disks, it.initiator)
         for node, it in status.snapshot.each(Devices).items()
@@ -74,7 +74,7 @@ def failed_paths(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def fewer_paths(status: Status) -> Iterator[Problem]:
-    """Yield the maps with fewer paths than on another host: a dead path leaves its map in time."""
+    """Report multipath maps with fewer paths than on another host: dead paths leave a map later."""
     nodes = status.snapshot.each(Redundancy)
     for node, maps in nodes.items():
         for wwid, item in maps.paths.items():
@@ -86,7 +86,10 @@ def fewer_paths(status: Status) -> Iterator[Problem]:
 
 
 def not_queued(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
-    """Yield the data disks whose map does not queue. One without paths may have stopped by now."""
+    """Report data disks whose multipath map does not queue I/O.
+
+    A map without active paths is skipped, because its queueing may have timed out.
+    """
     maps = snapshot.each(Redundancy)
     for path in data_disks(spec):
         nodes = [
@@ -102,7 +105,7 @@ def not_queued(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 
 
 def labels(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the SELinux labels that keep libvirt from its files."""
+    """Report wrong SELinux labels that deny libvirt access to its files."""
     for node, found in status.snapshot.each(Labels).items():
         for text in found.mislabelled.values():
             hint = f"{DEPLOY} corrects it while the VMs run"
@@ -110,14 +113,14 @@ def labels(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def full(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the filesystems that have next to no free space."""
+    """Report the filesystems that have almost no free space."""
     for mount, share in _used(status).items():
         if share >= _FULL:
             yield _space(mount, share, "FILESYSTEM_FULL")
 
 
 def filling(status: Status) -> Iterator[Problem]:
-    """Yield the filesystems that are running full."""
+    """Report the filesystems that are above the warning threshold, but not yet full."""
     for mount, share in _used(status).items():
         if FILLING <= share < _FULL:
             yield _space(mount, share, "FILESYSTEM_FILLING")
@@ -137,9 +140,9 @@ def _space(mount: str, share: float, code: str) -> Problem:
 
 
 def storage(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield where a filesystem does not answer, and where one or its locks are missing.
+    """Report filesystems that do not respond, and missing mounts, lockspaces and volumes.
 
-    The latter not while the node is in standby: then everything was stopped there on purpose.
+    Nothing counts as missing on a node in standby, where everything was stopped on purpose.
     """
     for node in status.snapshot.nodes:
         for mount, reason in node.failing_mounts.items():
@@ -158,12 +161,12 @@ def storage(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         elif away:
             text = f"{store.name} ({store.kind}) is not mounted on {away}"
             yield Problem("", text, code="NOT_MOUNTED")
-    yield from _single(spec, status)
+    yield from _single_node_mounts(spec, status)
     yield from _volumes(spec, status.snapshot, up)
 
 
-def _single(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the filesystems that are not on one node, no more and no less, as they have to be."""
+def _single_node_mounts(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+    """Report non-cluster filesystems (xfs, ext4) that are not mounted on exactly one node."""
     kinds = {filesystem.mount: filesystem for filesystem in spec.storage.filesystems}
     is_seen = not status.snapshot.unknown(Aspect.HOST)
     for store in status.stores:
@@ -179,9 +182,9 @@ def _single(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Problem]:
-    """Yield which volumes are not active: a shared one on each node of ``up``, others on one.
+    """Report shared volumes that are inactive on a node in ``up``, and others not on exactly one.
 
-    Those that belong to a VM come with the VM, so they are not asked for here.
+    A VM's exclusive volumes are skipped, because they are activated with the VM.
     """
     for volume in volumes(spec):
         if not (up and volume.present) or (not volume.shared and used_by_a_vm(spec, volume.name)):
@@ -200,7 +203,7 @@ def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Pr
 
 
 def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield where a node reads another file on a shared filesystem than the node that wrote it."""
+    """Report test files on a cluster filesystem that a node sees differently from their writer."""
     shared = {filesystem.name for filesystem in spec.storage.filesystems if filesystem.is_shared}
     nodes = {node: it.test_files for node, it in status.snapshot.each(Examination).items()}
     for reader, writer in itertools.permutations(nodes, 2):
@@ -215,7 +218,7 @@ def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def being_checked(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the filesystems that a check keeps unmounted: a deployment would wait for them."""
+    """Report filesystems that are kept unmounted for fsck: a deployment would wait for them."""
     held = {it.get("about") for it in status.snapshot.marks if it.get("code") == "CHECKING"}
     for name in (it.name for it in spec.storage.filesystems if it.resource in held):
         text = f"the check of filesystem {name} has not ended"

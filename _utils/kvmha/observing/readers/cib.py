@@ -26,7 +26,10 @@ from kvmha.stack.resources.transition import simulation
 
 
 def configuration(look: Look) -> Configuration:
-    """Read this host's copy of the CIB; the pillar may be ahead of it."""
+    """Read the monitored guests and the capacity for VMs from this host's copy of the CIB.
+
+    The pillar is not enough, because it may have changes that are not deployed.
+    """
     scripts = {vm.name: monitor_path(look.spec, vm) for vm in look.spec.vms if vm.monitor}
     text = host.cib() if scripts else ""
     monitored = tuple(name for name, script in scripts.items() if f'"{script}"' in text)
@@ -37,7 +40,11 @@ def configuration(look: Look) -> Configuration:
 
 
 def schedule(look: Look, crm: Crm | Unknown) -> Schedule | Unknown:
-    """Ask the DC: crm_mon shows an action only once it has begun. One program while it is idle."""
+    """Return the actions that Pacemaker has scheduled; empty unless this node is the DC.
+
+    crm_mon shows an action only once it has begun. While the DC is idle, this runs only one
+    program.
+    """
     if isinstance(crm, Unknown):
         return crm
     if crm.dc != look.here.node:
@@ -55,7 +62,11 @@ def _scheduled(runner: Runner, dc: str, seconds: float) -> dict[str, Transition]
 
 
 def overrides(look: Look, crm: Crm | Unknown) -> Overrides | Unknown:
-    """List the marks on the DC. The desired CIB, which excuses some, is built only if any exist."""
+    """Return the operators' manual overrides in the CIB, and the VMs that the pillar stops.
+
+    Empty unless this node is the DC. The desired CIB, which explains some overrides, is built only
+    if there are any.
+    """
     if isinstance(crm, Unknown):
         return crm
     if crm.dc != look.here.node:

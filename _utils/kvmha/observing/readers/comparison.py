@@ -14,7 +14,7 @@ from kvmha.stack.stages.steps import Kind, NodeStep
 
 
 def comparison(look: Look, crm: Crm | Unknown) -> Comparison:
-    """Plan the steps that show drift; those for the whole cluster only on the DC."""
+    """Return this node's drift from the pillar, by planning steps; cluster-wide ones on the DC."""
     is_dc = isinstance(crm, Crm) and crm.dc == look.here.node
     context = StepContext.of(look.here.minion)
     drift, errors = {}, {}
@@ -24,7 +24,7 @@ def comparison(look: Look, crm: Crm | Unknown) -> Comparison:
         try:
             plan = _plan(step, context)
         except Exception as error:
-            # One daemon that is away must not hide the other parts.
+            # One unavailable daemon must not hide the other parts.
             errors[step.drift] = str(of_system(error) if isinstance(error, OSError) else error)
             continue
         if plan.changes:

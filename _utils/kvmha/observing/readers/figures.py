@@ -1,4 +1,4 @@
-"""Reading a node's figures for a report."""
+"""Reading a node's capacity, usage and recent events for a report."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ _MONTH = 31 * 86_400
 
 @looks
 def figures(here: NodeContext) -> Figures:
-    """Return this host's figures, without the storage that does not respond in time."""
+    """Return this host's memory, CPUs, storage space, VM usage and recent events.
+
+    Storage that does not respond in time is left out.
+    """
     cluster, mounted = here.cluster, host.mounts()
     seconds = cluster.deadlines.check.total_seconds()
     readers = {
@@ -54,7 +57,7 @@ def figures(here: NodeContext) -> Figures:
 
 
 def _last_events() -> tuple[Entry, ...]:
-    """Each night's backups would fill the page."""
+    """Return last month's latest events, without successful scheduled runs, which are too many."""
     entries = node_history.read(Query(since=time.time() - _MONTH))
     return tuple(it for it in entries if (it.user, it.outcome) != (SCHEDULE.user, DONE))[-EVENTS:]
 

@@ -1,4 +1,4 @@
-"""The readers of the files of the running VMs."""
+"""Readers of the running VMs' serial logs, pending changes and SELinux labels."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from kvmha.stack.vms.libvirt.processes import guests
 
 
 def serial(look: Look) -> Serial:
-    """Measure the serial logs."""
+    """Return the size of the serial output of each running VM with ``heartbeat: serial``."""
     vms = [vm for vm in look.spec.vms if vm.heartbeat == "serial"]
     running = guests() if vms else ()
     output = partial(definition.serial_output, look.spec)
@@ -20,11 +20,11 @@ def serial(look: Look) -> Serial:
 
 
 def restarts(look: Look) -> Restarts:
-    """Compare each running domain with its XML."""
+    """Return the changes that each running VM gets at its next start, from its stored XML."""
     spec = look.here.cluster if look.planned else look.spec  # a VM's plan can depend on the others
     return Restarts(definition.pending(look.runner, spec, planned=look.planned))
 
 
 def labels(look: Look) -> Labels:
-    """Check the labels, if SELinux is on."""
+    """Return the wrong SELinux labels on libvirt's files; empty if SELinux is off."""
     return Labels(selinux.mislabelled(look.runner, look.spec) if selinux.is_enabled() else {})

@@ -1,4 +1,4 @@
-"""The readers of the records beside the VMs' images."""
+"""Readers of the records of disk moves and snapshots, which are stored beside the VMs' images."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from kvmha.stack.vms.files import catalogues as files_catalogues
 
 
 def moves(look: Look) -> Moves:
-    """Read the records of disk moves."""
+    """Return the VMs that have an unfinished disk move."""
     return Moves(tuple(vm.name for vm in look.spec.vms if vms_moves.begun(look.spec, vm)))
 
 
 def catalogues(look: Look) -> Catalogues:
-    """Read the catalogues of snapshots."""
+    """Return the snapshot usage of each VM that has snapshots."""
     return Catalogues(files_catalogues.usages(look.spec))

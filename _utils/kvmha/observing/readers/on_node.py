@@ -1,4 +1,4 @@
-"""Reading aspects of this node, side by side. A reader is imported only when it is needed."""
+"""Collection of this node's facts (aspects), in parallel. Each reader is imported on demand."""
 
 from __future__ import annotations
 
@@ -34,12 +34,14 @@ def observe(
     all_drift: bool = False,
     usage: bool = False,
 ) -> ObservedNode:
-    """Return the ``aspects`` of this node; one that fails or takes over ``seconds`` is unknown.
+    """Collect the requested groups of facts (``aspects``) about this node.
 
-    ``seconds`` defaults to ``deadlines.check``. With ``vms``, no files of other VMs are read.
-    ``settle`` is how long to wait first for a start, stop or migration. With ``planned``, pending
-    changes are those after a deployment. ``all_drift`` includes the slow comparisons.
-    ``usage`` measures the VMs. Writes only those readings, and a test block that is missing.
+    An aspect that fails, or takes longer than ``seconds`` (default: ``deadlines.check``), is
+    ``Unknown``. With ``vms``, no files of other VMs are read. ``settle`` is how long to wait first
+    for a start, stop or migration to finish. With ``planned``, the VMs' pending changes are those
+    that a deployment would leave. ``all_drift`` includes the slow comparisons with the pillar.
+    ``usage`` measures the VMs' usage. Nothing is written except those measurements, and a missing
+    test block.
     """
     node, differs = _as_node(here) if isinstance(here, Minion) else (here, "")
     spec = node.cluster
@@ -56,7 +58,7 @@ def observe(
     )
     later = [aspect for aspect in _LATER if aspect in aspects]
     together = {*aspects, *([Aspect.CRM] if later else [])} - {Aspect.MINION, *later}
-    # Each thread has its own memory, so that the table of mounts is not read for every VM.
+    # Each thread has its own query cache, so that the mount table is not read for every VM.
     readers = {it.value: partial(query_cache()(_reader(it)), look) for it in together}
     if settle:
         basic.await_transitions(look, settle)
@@ -74,7 +76,7 @@ def _reader(aspect: Aspect) -> Any:
 
 
 def _read(aspect: Aspect, *args: Any) -> Any:
-    """Read in this thread: Salt's functions work in no other."""
+    """Read ``aspect`` in the calling thread, the only one in which Salt's functions work."""
     try:
         return _reader(aspect)(*args)
     except Exception as error:
@@ -83,7 +85,7 @@ def _read(aspect: Aspect, *args: Any) -> Any:
 
 
 def _as_node(minion: Minion) -> tuple[NodeContext, str]:
-    """A pillar that differs from the master's is reported beside the other facts."""
+    """Return the node's context, and an error text if its pillar differs from the master's."""
     try:
         return minion.as_node(), ""
     except PillarDiffers as error:

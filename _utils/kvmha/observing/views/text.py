@@ -40,7 +40,7 @@ def text(status: Status) -> str:
 
 
 def of_data(data: Mapping[str, Any]) -> str:
-    """Return the text of a status that comes as plain data."""
+    """Format a serialized ``Status`` for a terminal."""
     return text(serialize.from_dict(Status, data))
 
 
@@ -56,7 +56,10 @@ def _title(status: Status) -> str:
 
 
 def wrapped(sentence: str, first: str, indent: str) -> list[str]:
-    """Return ``sentence`` as lines, the first after ``first``; names and commands stay whole."""
+    """Wrap ``sentence``, prefixing line one with ``first`` and the others with ``indent``.
+
+    Lines do not break inside a word or at a hyphen, so that names and commands stay whole.
+    """
     return wrap(
         sentence,
         WIDTH,
@@ -93,7 +96,7 @@ def _node(status: Status, node: ObservedNode) -> tuple[str, ...]:
 
 
 def _state(status: Status, node: ObservedNode) -> str:
-    """Return the state of a node by its DC, by its own Pacemaker, or else by one with quorum."""
+    """Return a node's state as seen by its DC, else by itself, else by a node with quorum."""
     snapshot, own = status.snapshot, known(node.crm)
     if node.name in snapshot.out_of_service:
         return _OUT
@@ -154,12 +157,12 @@ def _pair(link: LinkState) -> str:
 
 
 def _fencing(status: Status) -> Iterator[str]:
-    """Yield the devices, and when each node was last fenced."""
+    """Yield the table lines for the fencing devices, and for each node's last fencing."""
     rows = [("fencing", "active on", "fences")]
     every = {node.name for node in status.snapshot.nodes}
     for device in status.devices:
         fences = f"all {len(every)}" if every <= set(device.fences) else ", ".join(device.fences)
-        rows.append((f"  {device.name}", _believed(status, device.nodes), fences))
+        rows.append((f"  {device.name}", _hosts_by_pacemaker(status, device.nodes), fences))
     yield from ["", *table(rows)]
     now = status.snapshot.time
     proofs = [("  last fenced", "", "")]
@@ -238,7 +241,7 @@ def _places(status: Status) -> list[str]:
 
 
 def _backups(status: Status) -> list[str]:
-    """Return the age of the last good backup and proof; of many VMs, those with the oldest."""
+    """Return a table of each VM's last good backup and boot test; of many VMs, only the oldest."""
     now, found = (
         status.snapshot.time,
         map(status.snapshot.backups_of, (vm.name for vm in status.vms)),
@@ -260,10 +263,14 @@ def _row(status: Status, place: Place, name: str) -> tuple[str, str, str]:
     snapshot = status.snapshot
     is_seen = not snapshot.unknown(Aspect.HOST if place.address else Aspect.HYPERVISOR)
     is_known = (is_seen or bool(snapshot.views)) and not is_hidden(status, place)
-    return f"  {name}", _hosts(place.nodes, is_known=is_known), _believed(status, place.believed)
+    return (
+        f"  {name}",
+        _hosts(place.nodes, is_known=is_known),
+        _hosts_by_pacemaker(status, place.believed),
+    )
 
 
-def _believed(status: Status, nodes: Sequence[str]) -> str:
+def _hosts_by_pacemaker(status: Status, nodes: Sequence[str]) -> str:
     snapshot = status.snapshot
     return _hosts(nodes, is_known=bool(snapshot.views) or not snapshot.unknown(Aspect.CRM))
 

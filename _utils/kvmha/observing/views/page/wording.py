@@ -11,11 +11,11 @@ from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.observing.problems.status import Status
 from kvmha.stack.corosync.quorum import Outcome, Partition
 
-_OFF = "shut off"  # libvirt's word
+_OFF = "shut off"  # libvirt's name for the state
 
 
 def standing(snapshot: Snapshot) -> str:
-    """Describe the state of a cluster in one sentence."""
+    """Describe the cluster's quorum, responding nodes and DC in one sentence."""
     silent = [node.name for node in snapshot.nodes if not node.answered]
     quorate = [partition for partition in snapshot.partitions if partition.quorate]
     answered = f"{len(snapshot.nodes) - len(silent)} of {counted(len(snapshot.nodes), 'node')}"
@@ -32,7 +32,7 @@ def standing(snapshot: Snapshot) -> str:
 
 
 def condition(status: Status) -> str:
-    """Return how many problems a cluster has, and its quorum."""
+    """Describe the number of problems in the cluster, and its quorum."""
     count = counted(len(status.problems), "problem") if status.problems else "No problems"
     return f"{count}. {standing(status.snapshot)}"
 
@@ -44,7 +44,7 @@ def standing_of(partition: Partition) -> str:
 
 
 def outcome_text(outcome: Outcome) -> str:
-    """Return an outcome as a sentence without an end."""
+    """Describe the partitions and fenced nodes after a failure, without a final period."""
     parts = [standing_of(partition) for partition in outcome.partitions]
     back = {name for partition in outcome.partitions for name in partition.members}
     parts += [f"{name} fenced{' and back' * (name in back)}" for name in outcome.fenced]
@@ -52,7 +52,7 @@ def outcome_text(outcome: Outcome) -> str:
 
 
 def vm_labels(node: ObservedNode) -> dict[str, str]:
-    """Return the VMs that are active on ``node``, each as it is shown: its state where it waits."""
+    """Return a label for each active VM on ``node``: its name, and its state unless running."""
     if isinstance(hypervisor := node.hypervisor, Unknown):
         return {}  # ``notes`` has the reason
     return {
@@ -63,7 +63,7 @@ def vm_labels(node: ObservedNode) -> dict[str, str]:
 
 
 def doubles(snapshot: Snapshot, vips: Iterable[str]) -> frozenset[str]:
-    """Return the VMs and addresses that are on more than one node."""
+    """Return the VMs and virtual IP addresses that are active on more than one node."""
     vms = {vm for host in snapshot.each(Hypervisor).values() for vm in host.domains}
     twice = {vm for vm in vms if len(snapshot.hosts(vm)) > 1}
     return frozenset(twice | {vip for vip in vips if len(snapshot.holders(vip)) > 1})
@@ -85,6 +85,6 @@ def notes(
 
 
 def of_cluster(status: Status) -> str:
-    """Return the condition of a cluster in one line, and one for each problem."""
+    """Return a one-line summary of the cluster, followed by a line for each problem."""
     problems = (f"  ! {problem}" for problem in status.problems)
     return "\n".join([f"{status.cluster}: {condition(status)}", *problems])
