@@ -1,4 +1,4 @@
-"""Lines in root's ``authorized_keys`` with which a node's migration key could run any command."""
+"""Upgrade of old ``authorized_keys`` lines that let a node's migration key run any command."""
 
 from __future__ import annotations
 
@@ -6,7 +6,10 @@ _UNRESTRICTED = "restrict,from="
 
 
 def without_shell(line: str, options: str) -> str:
-    """Give such a line the ``options`` that force libvirt's helper; leave any other unchanged."""
+    """Restrict an old ``authorized_keys`` line with ``options``, which force libvirt's helper.
+
+    Any other line is returned unchanged.
+    """
     if not line.startswith(_UNRESTRICTED):
         return line
     return f"{options},from={line.removeprefix(_UNRESTRICTED)}"

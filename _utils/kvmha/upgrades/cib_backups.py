@@ -116,7 +116,7 @@ def _add_migration(saved: Any, current: Any) -> None:
 
 
 def _copy_over(saved: Any, current: Any, path: str) -> None:
-    """Copy the elements at ``path``, in place of those with the same name."""
+    """Copy the elements at ``path`` into ``saved``, replacing any with the same name."""
     old = {element.get("name"): element for element in saved.xpath(path)}
     for element in current.xpath(path):
         if (former := old.pop(element.get("name"), None)) is not None:

@@ -18,7 +18,7 @@ def is_stray_file(name: str) -> bool:
 
 
 def add_missing_disks(root: Any, targets: Iterable[str]) -> None:
-    """Add the disks ``targets``, such as ``vdb``, which a backup has and its domain XML lacks.
+    """Add disk elements for ``targets``, such as ``vdb``, to a backup's domain XML that lacks them.
 
     Release 1.0 saved the stored XML, without the disks that only the running domain had.
     """

@@ -4,5 +4,5 @@ from __future__ import annotations
 
 
 def source_name(saved: str) -> str:
-    """Return the current name of the check that has found a saved problem."""
+    """Convert a check's name in the saved state of release 1.1 to its current name."""
     return saved.removeprefix("kvmha.notifications.system_")

@@ -1,4 +1,4 @@
-"""From the pillar to a cluster: all mistakes at once, each with its place and the next step."""
+"""Loading and validation of the pillar. All errors are reported at once, with key and hint."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The document below the pillar key ``kvmha``, as each process reads it from its own pillar.
+"""The "document": the data below the pillar key ``kvmha``, which each process reads for itself.
 
-The master sends no document to the nodes: job arguments are kept in the job cache, on the event
-bus and in logs. It sends a digest, by which a node knows whether its pillar is the master's.
+The master does not send it to the nodes, because job arguments are kept in the job cache, on the
+event bus and in logs. It sends a digest, with which a node checks that its pillar is the same.
 """
 
 from __future__ import annotations
@@ -19,33 +19,33 @@ from kvmha.model.schema.form_yaml import KEY, merge
 
 # Ends the message of PillarDiffers, which reaches the master as text.
 DIFFERS = "[PILLAR_DIFFERS]"
-# What a deployment adds to the pillar of its states, which Salt renders anew for each stage:
-# ``pillar``, the digest of the document that was planned, ``allow``, what that plan needs,
+# The key that a deployment adds to its states' pillar, which Salt renders again for each stage:
+# ``pillar``, the digest of the document that was planned, ``allow``, the plan's disruption,
 # the ``leader``, and the steps that are ``due``.
 PLANNED = "kvmha_planned"
 # From the external pillar: ``virtlockd`` if the cluster was built with disk leases.
 LOCKING = "kvmha_locking"
 _PREFIX = "pillar:"
-# What was saved on a host's own page is taken in place of the group's form: Uyuni keeps both
+# A form that was saved on a host's own page overrides the group's form: Uyuni keeps both
 # (saveServerFormulaData in FormulaFactory.java, merge_formula_data in suma_minion.py).
 _FOLLOW_GROUP = (
     "in the web UI, open each host's Formulas page, deselect Kvmha if it is selected, and save; "
     "the host then uses its group's form"
 )
-# Read on the master alone, so that a run may change them for itself.
-_OF_THE_MASTER = ("drills", "validate")
+# Keys that only the master reads. The digest omits them, so that a run may override them.
+_MASTER_ONLY_KEYS = ("drills", "validate")
 # The parts that name disks, images and folders.
-_OF_FILES = ("fencing", "storage", "libvirt", "vms", "vm_backups")
+_KEYS_WITH_PATHS = ("fencing", "storage", "libvirt", "vms", "vm_backups")
 
 
 class OwnDocument(dict):  # type: ignore[type-arg]
-    """The document of this process's own pillar; what a caller sends is never one."""
+    """Marks ``kvmha`` data from this process's own pillar, as opposed to data from a caller."""
 
 
 class PillarDiffers(KvmhaError):
-    """This minion's pillar describes another cluster than the master's.
+    """This minion's pillar ``kvmha`` differs from the master's.
 
-    ``is_form`` tells that it comes from a form of SUSE Multi-Linux Manager.
+    ``is_form`` is True if the pillar comes from a form of SUSE Multi-Linux Manager.
     """
 
     def __init__(self, *, is_form: bool = False) -> None:
@@ -60,11 +60,11 @@ class PillarDiffers(KvmhaError):
 def own_document(
     pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None
 ) -> Mapping[str, Any]:
-    """Return the document that a function is to use: that of ``pillar``, or ``spec`` itself.
+    """Return the ``kvmha`` data to use: ``spec`` if it is a mapping, otherwise that of ``pillar``.
 
-    ``pillar`` is Salt's ``__pillar__``. Where ``spec`` is a digest (see ``digest``), the
-    document of ``pillar`` must have it; PillarDiffers when it has not. A pillar without one, which
-    Salt could not read, is a KvmhaError in Salt's words; so is another document than ``PLANNED``.
+    ``pillar`` is Salt's ``__pillar__``. If ``spec`` is a digest (see ``digest``), PillarDiffers is
+    raised unless the data matches it. Raises KvmhaError with Salt's message if Salt could not
+    render the pillar, and if the pillar was edited after the running deployment was planned.
     """
     if spec is not None and not isinstance(spec, str):
         extent.check(spec)
@@ -84,7 +84,10 @@ def own_document(
 
 @cached_query
 def _as_own(data: Any) -> Mapping[str, Any]:
-    """Each of Salt's modules has its own ``__pillar__``, but the same ``data`` in it."""
+    """Convert the pillar's ``kvmha`` data to an ``OwnDocument``.
+
+    Cached by ``data``, which Salt's modules share although each has its own ``__pillar__``.
+    """
     extent.check(data)
     document: Mapping[str, Any] = _to_plain_data(data)
     return OwnDocument(merge(document)) if isinstance(document, dict) else document
@@ -97,9 +100,9 @@ def with_locking(document: Mapping[str, Any], locking: str) -> Mapping[str, Any]
 
 
 def refuse_other_forms(pillar: Mapping[str, Any]) -> None:
-    """Raise KvmhaError where other nodes of the cluster have other forms, as the server tells.
+    """Raise KvmhaError if the Uyuni server reports that other nodes have a different form.
 
-    Each highstate would bring its host to another configuration than the others have.
+    A highstate would then configure each host differently.
     """
     if others := pillar.get("kvmha_differs"):
         named = ", ".join(map(str, others))
@@ -107,19 +110,20 @@ def refuse_other_forms(pillar: Mapping[str, Any]) -> None:
 
 
 def files_beside(spec: Mapping[str, Any], pillar: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the files that ``spec`` names and ``pillar`` does not; what is below /dev is none.
+    """Yield the absolute paths that occur in ``spec`` but not in ``pillar``, except below /dev.
 
-    The other parts of a document are written to files that kvmha itself names.
+    Only the sections that name disks, images and folders are searched. The others are written to
+    files whose names kvmha chooses.
     """
     known = set(texts_in(pillar))
-    for text in texts_in([spec.get(part) for part in _OF_FILES]):
+    for text in texts_in([spec.get(part) for part in _KEYS_WITH_PATHS]):
         is_device = text.startswith("/dev/") and ".." not in text.split("/")
         if text.startswith("/") and not is_device and text not in known:
             yield text
 
 
 def texts_in(data: Any) -> Iterator[str]:
-    """Yield all values of plain data that are text, however deep."""
+    """Yield all string values in nested mappings and lists."""
     waiting, seen = [data], set()
     while waiting:
         item = waiting.pop()
@@ -138,7 +142,7 @@ def secrets_of(pillar: Mapping[str, Any]) -> dict[str, str]:
 
 
 def secret_of(pillar: Mapping[str, Any], reference: str) -> str:
-    """Return the value that ``secret:NAME`` stands for; KvmhaError where ``pillar`` has none."""
+    """Resolve ``secret:NAME`` from ``kvmha_secrets``; raise KvmhaError if it is missing."""
     name, secrets = reference.removeprefix(REFERENCE).strip(), secrets_of(pillar)
     if name not in secrets:
         hint = "add the secret to this minion's pillar"
@@ -148,11 +152,11 @@ def secret_of(pillar: Mapping[str, Any], reference: str) -> str:
 
 @cached_query
 def with_passwords(document: Mapping[str, Any], pillar: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return ``document`` with the passwords for libvirt that it names ``secret:NAME``.
+    """Return ``document`` with the ``secret:NAME`` references for libvirt resolved.
 
-    Those are of screens, in qemu.conf, and the installer's command line. Values that a plan would
-    show are left alone: it would tell secrets to who may only look. Their values are in
-    ``kvmha_secrets`` of ``pillar``; KvmhaError names those that are not.
+    These are graphics passwords, passwords in qemu.conf, and the installer's command line. Values
+    that a plan shows are not resolved, because that would reveal secrets to read-only users. Raises
+    KvmhaError for a name that is not in ``kvmha_secrets`` of ``pillar``.
     """
 
     def filled(data: Any) -> Any:
@@ -170,11 +174,11 @@ def with_passwords(document: Mapping[str, Any], pillar: Mapping[str, Any]) -> Ma
 
     parts = ("libvirt", "vms")
     whole = {key: filled(part) if key in parts else part for key, part in document.items()}
-    return document if whole == document else whole  # ``load`` then knows it again
+    return document if whole == document else whole  # the same object hits ``load``'s cache
 
 
 def _to_plain_data(data: Any) -> Any:
-    """Return ``data`` without Salt's own classes: ``load`` knows a document again by its bytes."""
+    """Replace Salt's dict and list classes by plain ones: ``load`` caches by the pickled bytes."""
     if isinstance(data, dict):
         return {key: _to_plain_data(value) for key, value in data.items()}
     return [_to_plain_data(item) for item in data] if isinstance(data, list) else data
@@ -182,10 +186,10 @@ def _to_plain_data(data: Any) -> Any:
 
 @cached_query
 def digest(document: Mapping[str, Any]) -> str:
-    """Return a name for the content of ``document`` that tells nothing of the secrets in it.
+    """Return a hash of ``document``, without its secrets and the keys that only the master reads.
 
-    Passwords can be guessed by a digest: whatever may be one is left out.
+    Any value that may be a password is left out, because it could be guessed from the hash.
     """
-    lasting = {key: value for key, value in document.items() if key not in _OF_THE_MASTER}
+    lasting = {key: value for key, value in document.items() if key not in _MASTER_ONLY_KEYS}
     text = json.dumps(without_secrets(lasting), sort_keys=True, default=str)
     return _PREFIX + hashlib.sha256(text.encode()).hexdigest()[:32]

@@ -1,7 +1,7 @@
-"""A pillar file's mistakes with their lines.
+"""Errors in a pillar file, located by line and column.
 
 Works on the tree that ``yaml.compose`` returns: its nodes have an ``id`` (mapping, sequence,
-scalar), a ``value`` and a ``start_mark``. PyYAML itself is the caller's.
+scalar), a ``value`` and a ``start_mark``. The caller runs PyYAML.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from kvmha.core.errors import Problem
 from kvmha.core.immutable import immutable
 
 KEY = "kvmha"
-# The next step, by the words of PyYAML's message.
+# Hints, by a pattern in PyYAML's error message.
 _HINTS = {
     "a single document": "remove the line with ---: a pillar file has one document",
     "alias|anchor|tag": "put a value that begins with *, & or ! in quotes",
@@ -26,9 +26,9 @@ _MERGE = "tag:yaml.org,2002:merge"
 _JINJA = re.compile(r"\{[{%#]")
 _SHEBANG = re.compile(r"\A#!\s*(\S+)")
 _INDEX = re.compile(r"\[(\d+)\]")
-_ENDLESS = re.compile(r"\d{4000}")  # Python reads no number that is much longer
-# What YAML takes for one of its own words may be a password that begins with *, & or !.
-_WORD = re.compile(r"\b(alias|anchor|tag|handle) '[^']*'")
+_HUGE_NUMBER = re.compile(r"\d{4000}")  # Python reads no number that is much longer
+# An alias, anchor or tag in an error message may be a password that begins with *, & or !.
+_QUOTED_TOKEN = re.compile(r"\b(alias|anchor|tag|handle) '[^']*'")
 
 
 @immutable
@@ -44,7 +44,7 @@ class Finding:
 
 
 def unrendered(text: str) -> Finding | None:
-    """Return why ``text`` is no plain YAML, or None: only Salt can render a template.
+    """Return a finding if ``text`` uses Jinja or another renderer, which only Salt can run.
 
     A first line ``#!yaml`` means that Salt does not render Jinja; without one it does.
     """
@@ -74,10 +74,10 @@ def wide(text: str) -> Finding | None:
 
 
 def beyond_python(error: Exception, text: str) -> Finding:
-    """Return the finding for YAML that is well-formed, and of which Python makes no value."""
+    """Return the finding for well-formed YAML that Python cannot load, such as an invalid date."""
     if isinstance(error, RecursionError):
         return Finding(1, 1, limits.problem("file", limits.PILLAR_DEPTH))
-    endless = _ENDLESS.search(text)
+    endless = _HUGE_NUMBER.search(text)
     if endless is None:
         message = "is not valid YAML: a value is not a valid number, date or boolean"
         return Finding(1, 1, Problem("file", message, "put the value in quotes", "NOT_YAML"))
@@ -88,11 +88,11 @@ def beyond_python(error: Exception, text: str) -> Finding:
 
 
 def not_yaml(error: Any, text: str) -> Finding:
-    """Return the finding for an error of PyYAML over ``text``."""
+    """Convert PyYAML's ``error`` in parsing ``text`` to a finding with a position and a hint."""
     mark = getattr(error, "problem_mark", None)
     parts = (getattr(error, "context", ""), getattr(error, "problem", ""))
     message = "; ".join(filter(None, parts)) or str(error).partition("\n")[0]
-    message = _WORD.sub(r"\1", message)
+    message = _QUOTED_TOKEN.sub(r"\1", message)
     if mark is None:  # an error of its reader: a character that YAML does not allow
         offset = max(text.find(chr(error.character)), 0)  # libyaml's position counts bytes
         line, column = _line_and_column(text, offset)
@@ -119,9 +119,9 @@ def without_key(root: Any) -> Finding | None:
 
 
 def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
-    """Yield the keys beside ``kvmha`` that are called as one of ``names``, those below it.
+    """Yield a warning for each top-level key that is one of ``names``, the keys below ``kvmha``.
 
-    They may be another program's; or one that lost its indentation, and nothing reads it.
+    Such a key may belong to another program, or it has lost its indentation and is ignored.
     """
     for key, _ in root.value:
         for problem in beside([key.value], names):
@@ -137,16 +137,15 @@ def beside(keys: Iterable[str], names: Collection[str]) -> Iterator[Problem]:
 
 
 def located(root: Any, problems: Iterable[Problem]) -> list[Finding]:
-    """Return ``problems`` of the document below ``kvmha``, each with the line of its place.
+    """Return ``problems`` as findings with the line and column of their pillar keys.
 
-    A place that is not in the file, such as that of a missing key, has the line of the
-    nearest one above it.
+    A key that is missing from the file gets the position of its nearest existing parent.
     """
     return [Finding(*position(_deepest(root, problem.place)[0]), problem) for problem in problems]
 
 
 def unmatched(root: Any, place: str) -> str:
-    """Return the end of ``place`` that is not in the file."""
+    """Return the trailing part of the key path ``place`` that does not exist in the file."""
     return _deepest(root, place)[1]
 
 
@@ -157,7 +156,7 @@ def repeated_keys(root: Any) -> Iterator[Finding]:
 
 
 def nodes(root: Any, top: str = "") -> Iterator[tuple[Any, str]]:
-    """Yield each node once, with its place below ``top``; an alias is its anchor once more."""
+    """Yield each YAML node with its key path below ``top``; a node with aliases only once."""
     visited: set[int] = set()
     waiting = deque([(root, top)] if root is not None else [])
     while waiting:
@@ -247,7 +246,7 @@ def _line_and_column(text: str, offset: int) -> tuple[int, int]:
 
 
 def _advice(message: str, above: str, start: str) -> str:
-    """Return the next step by the line ``above`` the mistake, and its own up to the mistake."""
+    """Choose a hint from PyYAML's message, the previous line, and this line up to the error."""
     if start.endswith("\t"):
         return "indent with spaces, not tabs"
     if start == "`":

@@ -1,4 +1,4 @@
-"""From pillar to ClusterSpec: every mistake at once, each with its place and the next step."""
+"""Loading the pillar into a ClusterSpec. All errors are reported at once, with key and hint."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ from kvmha.stack.pillar.numbers import typographic_quotes
 from kvmha.stack.vms.domain import migration_default
 
 
-class _Reading:
-    """A document whose single values have been read. The rules between them run on demand."""
+class _ParsedPillar:
+    """Pillar data whose single values are valid. The rules between values are checked on demand."""
 
     def __init__(self, data: Mapping[str, Any]) -> None:
         extent.check(data)
@@ -48,41 +48,42 @@ class _Reading:
         return migration_default.resolved(normalized(self.spec))
 
 
-# The latest documents, since each state of a run asks three times for the same one. The key is its
-# bytes: for ``==`` true is 1, and Salt's own text of a pillar hides secrets.
-_latest: dict[bytes, _Reading] = {}
-_KEPT = 8  # a plan reads it by turns with and without its passwords, and its locking resolved
+# A cache of the latest documents, since each state of a run loads the same one three times. The key
+# is the pickled data: ``==`` treats true as 1, and Salt's text form of a pillar hides secrets.
+_latest: dict[bytes, _ParsedPillar] = {}
+_KEPT = 8  # a plan alternates between variants: with and without passwords and resolved locking
 
 
 def load(data: Mapping[str, Any]) -> ClusterSpec:
-    """Return the cluster that ``data``, the pillar below the key ``kvmha``, describes.
+    """Validate ``data``, the pillar below the key ``kvmha``, and return it as a ClusterSpec.
 
-    Takes the data of YAML and Uyuni's forms: ``''`` leaves a field with a default at it,
-    ``30.0`` is a whole number, ``"true"`` a boolean, a list of nothing but blank items is empty.
-    In a form's document, known by its field ``yaml`` (see ``form_yaml``), every blank item is left
-    out; elsewhere one beside others is a mistake.
-    Raises InvalidInput with all problems: those of single values, and those of
-    ``kvmha.stack.pillar.validate`` between values that could be read.
+    Accepts data from YAML and from Uyuni's forms: ``''`` selects a field's default, ``30.0`` is an
+    integer, ``"true"`` a boolean, and a list of only blank items is empty. Data from a form has the
+    key ``yaml`` (see ``form_yaml``), and all its blank list items are ignored; in other data, a
+    blank item beside others is an error.
+
+    Raises InvalidInput with all problems: invalid values, and violations of the rules between the
+    valid values (``kvmha.stack.pillar.validate``).
     """
     return _read(data).cluster()
 
 
 @cached_query
-def _read(data: Mapping[str, Any]) -> _Reading:
+def _read(data: Mapping[str, Any]) -> _ParsedPillar:
     if not isinstance(data, Mapping) or not data:
         raise InvalidInput("pillar kvmha", [_absent(data)])
     if set(data) == {"kvmha"}:
-        raise InvalidInput("pillar kvmha", [_wrapped()])
+        raise InvalidInput("pillar kvmha", [_extra_key_problem()])
     data = merge(data)
     try:
         document = pickle.dumps(data)
     except (TypeError, RecursionError):  # no plain data, as Salt's is; or too deep
-        return _Reading(data)
+        return _ParsedPillar(data)
     reading = _latest.get(document)
     if reading is None:
         if len(_latest) >= _KEPT:
             _latest.clear()
-        reading = _latest[document] = _Reading(data)
+        reading = _latest[document] = _ParsedPillar(data)
     return reading
 
 
@@ -90,11 +91,11 @@ def _read(data: Mapping[str, Any]) -> _Reading:
 def load_own(
     pillar: Mapping[str, Any], spec: Mapping[str, Any] | str | None = None, *, rules: bool = True
 ) -> ClusterSpec:
-    """Return the cluster of a function that takes ``spec``: see ``own_document``.
+    """Load the ClusterSpec from this minion's ``pillar``, or from ``spec``: see ``own_document``.
 
-    ``libvirt.locking: auto`` is resolved if the master has recorded leases. Otherwise it stays,
-    and each node keeps the locking that it has. Only a caller that changes nothing may skip the
-    ``rules``, for a document that the master has validated.
+    ``libvirt.locking: auto`` is resolved if the master has recorded that the cluster uses disk
+    leases. Otherwise it stays ``auto``, and each node keeps its current locking. Only a read-only
+    caller may pass ``rules=False``, and only for a pillar that the master has validated.
     """
     document = own_document(pillar, spec)
     reading = _read(document)
@@ -106,8 +107,9 @@ def load_own(
 def allowance(pillar: Mapping[str, Any]) -> Allowance:
     """Return the disruption that the minion's pillar allows.
 
-    That is ``allow`` of its cluster and VMs, and the key ``kvmha_allow`` that a run brings along:
-    ``resource_restart``, or {VM: resource_restart}. A deployment limits both to its plan.
+    This combines ``allow`` of the cluster and its VMs with the key ``kvmha_allow`` that a run
+    passes in: ``resource_restart``, or {VM: resource_restart}. During a deployment, only the
+    disruption in its plan is allowed.
     """
     if limit := pillar.get(PLANNED, {}).get("allow"):
         return Allowance.from_pillar(limit)
@@ -115,17 +117,17 @@ def allowance(pillar: Mapping[str, Any]) -> Allowance:
     try:
         return run | Allowance.from_pillar(load_own(pillar).allowed)
     except KvmhaError:
-        return run  # a document with mistakes allows nothing, and its states name them
+        return run  # an invalid pillar allows nothing; the states report its errors
 
 
 def load_part(data: Mapping[str, Any]) -> ClusterPart:
-    """Return the settings of corosync and Pacemaker in ``data``, a document without a cluster.
+    """Load a partial pillar, which has only settings of corosync and Pacemaker.
 
     Raises InvalidInput with all problems of its values. The rules between values are skipped,
     since an existing cluster may break any.
     """
     if isinstance(data, Mapping) and set(data) == {"kvmha"}:
-        raise InvalidInput("pillar kvmha", [_wrapped()])
+        raise InvalidInput("pillar kvmha", [_extra_key_problem()])
     extent.check(data)
     reader = Reader(ClusterPart)
     part: ClusterPart = reader.object(ClusterPart, data, "")
@@ -135,10 +137,10 @@ def load_part(data: Mapping[str, Any]) -> ClusterPart:
 
 
 def load_storage(data: Mapping[str, Any]) -> HasStorage:
-    """Return the cluster that ``data`` describes, or the storage of one without Pacemaker.
+    """Load ``data`` as a whole cluster, or as only the storage of a cluster without Pacemaker.
 
-    The latter is a document that names no more than cluster, nodes, storage and consent.
-    Raises InvalidInput with all problems.
+    The latter applies if it has no other keys than cluster, nodes, storage and consent. Raises
+    InvalidInput with all problems.
     """
     from kvmha.stack.pillar import validate  # noqa: PLC0415 - ADR 80
 
@@ -156,8 +158,8 @@ def load_storage(data: Mapping[str, Any]) -> HasStorage:
 def doubts(data: Mapping[str, Any]) -> list[Problem]:
     """Return a warning for each value of ``data`` that YAML reads in an unexpected way.
 
-    One is a list or mapping that has a key and no content, and so its default: of ``devices:`` with
-    nothing below it, or with its items not indented, YAML makes null.
+    For example, ``devices:`` with nothing below it, or with unindented items, is null in YAML, and
+    so gets its default.
     """
     extent.check(data)
     reader = Reader(ClusterSpec)
@@ -179,6 +181,6 @@ def _absent(data: Any) -> Problem:
     )
 
 
-def _wrapped() -> Problem:
+def _extra_key_problem() -> Problem:
     hint = "pass only its contents: pillar['kvmha']"
     return Problem("kvmha", "the spec must not include the key kvmha itself", hint, "UNKNOWN_KEY")

@@ -1,4 +1,4 @@
-"""Files of the pillar, read as Salt reads them, with the place of every mistake."""
+"""Validation of pillar files, read as Salt reads them, with the line of every error."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ from kvmha.stack.pillar.merging import PillarFile
 from kvmha.stack.pillar.numbers import reread
 from kvmha.stack.pillar.warnings import warnings
 
-# What Salt says of a file that it cannot read. The rest would quote it, or sends to the log.
+# Salt's error for a file that it cannot render. The rest quotes the file or refers to the log.
 _UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)
-_COMPANIONS = ("kvmha_secrets", "include")  # a file with these needs no key kvmha beside others
+_COMPANIONS = ("kvmha_secrets", "include")  # with one of these, a file needs no key kvmha
 _INCOMPLETE = Problem(
     KEY,
     "is only a part of a pillar",
@@ -43,7 +43,7 @@ Grains = Callable[[Sequence[str]], Mapping[str, Mapping[str, Any]]]
 
 
 class Findings(TypedDict):
-    """The sources that were ``checked``, lines for people, and the valid clusters by source."""
+    """A validation result: the checked sources, errors, warnings, and valid clusters by source."""
 
     checked: list[str]
     problems: list[str]
@@ -52,9 +52,9 @@ class Findings(TypedDict):
 
 
 def findings(paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains) -> Findings:
-    """Check the files of one pillar together, or those of several clusters one by one.
+    """Validate pillar files: merged if they describe one cluster, otherwise one by one.
 
-    ``loader`` reads YAML as Salt does. ``grains`` returns those of minions, by id, if known.
+    ``loader`` reads YAML as Salt does. ``grains`` returns the known grains of minions, by ID.
     """
     read = [_read_file(path, loader) for path in dict.fromkeys(paths)]
     clusters = {}
@@ -89,7 +89,7 @@ def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) ->
 
 
 def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
-    """Return ``line``, with the file's path if it is Salt's error about an unreadable SLS.
+    """Rewrite Salt's error about an unrenderable SLS to name the file; leave other lines as is.
 
     ``roots`` are ``pillar_roots`` of the master.
     """
@@ -133,13 +133,13 @@ def _lines(path: str, findings: Iterable[Finding]) -> list[str]:
 
 
 def _parse(path: str, text: str, loader: type[yaml.SafeLoader]) -> PillarFile | Finding:
-    """Return the file with the mistakes in its YAML, or the one that keeps it from being read."""
+    """Parse a pillar file and collect its YAML errors; return a Finding if it cannot be parsed."""
     try:
         if excess := extent.first_excess(yaml.parse(text, loader)):
             return Finding(*format_file.position(excess[0]), excess[1])
         root = yaml.compose(text, loader)
         repeated = list(format_file.repeated_keys(root))
-        # Salt's own reader sees what Salt sees, but stops at a key that stands there twice.
+        # Salt's loader gives the same values as Salt, but fails on a duplicate key.
         pillar = yaml.load(text, SafeLoader if repeated else loader)
     except yaml.YAMLError as error:
         return format_file.not_yaml(error, text)
@@ -154,7 +154,7 @@ def _parse(path: str, text: str, loader: type[yaml.SafeLoader]) -> PillarFile | 
 
 
 def _groups(read: Sequence[PillarFile], grains: Grains) -> list[list[PillarFile]]:
-    """Return the files by pillar, and add a finding to those that belong to none."""
+    """Group the files by the pillar that they form; add a finding to a file that fits no group."""
     readable = [file for file in read if file.root is not None]
     ours = [file for file in readable if KEY in file.pillar]
     if len(read) == 1 and "include" in read[0].pillar:

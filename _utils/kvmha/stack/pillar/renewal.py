@@ -1,4 +1,4 @@
-"""The pillar that the master would send now, in the place of the one in a minion's memory."""
+"""Replacing the pillar in a minion's memory with a fresh one from the master."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from typing import Any
 def renew(
     opts: Mapping[str, Any], pillar: MutableMapping[str, Any], refresh: Callable[[], object]
 ) -> None:
-    """Update kvmha's keys in ``pillar`` for this job; if any has changed, ``refresh`` the minion's.
+    """Fetch kvmha's keys from the master into ``pillar``; call ``refresh`` if any has changed.
 
-    States always get a new pillar, other functions the one that the minion has read last. The
-    digest of a document cannot replace this: it leaves out keys and passwords.
+    Salt compiles a fresh pillar for states, but other functions get the minion's cached one.
+    Comparing digests is not enough, because a digest omits passwords and some keys.
     """
     if not opts.get("master_uri"):
         return

@@ -33,6 +33,6 @@ def scheduled_backups_name_vms(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def filesystem_with_backups(spec: ClusterSpec) -> Filesystem | None:
-    """Return the cluster's own filesystem that has ``vm_backups.directory``, if one does."""
+    """Return the filesystem of the cluster that contains ``vm_backups.directory``, or None."""
     path = f"{spec.vm_backups.directory}/"
     return next((it for it in spec.storage.filesystems if path.startswith(f"{it.mount}/")), None)

@@ -1,4 +1,4 @@
-"""Rules for drills: steps that say what they do, and where."""
+"""Validation rules for custom drills: each step needs a clear action and a valid target."""
 
 from __future__ import annotations
 

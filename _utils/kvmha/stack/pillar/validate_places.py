@@ -1,4 +1,4 @@
-"""One value has one place: a word of the pillar, or its form below ``cib``."""
+"""Validation rules against values under ``cib`` that contradict another pillar key."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from kvmha.model.schema.xml_fields import scalar_text
 from kvmha.stack.resources.overlay import level_target
 from kvmha.stack.resources.rules.objects import Objects, walked
 
-# Parts of the pillar whose words are about all objects; the rest are those of one object.
+# Pillar sections whose keys can affect any CIB object; other keys affect only their own object.
 _COMMON = ("fencing", "libvirt.migration", "placement")
 _SETS = ("params", "meta", "utilization")
-_Values = dict[tuple[str, ...], tuple[str, str]]  # what it is -> value, place
+_Values = dict[tuple[str, ...], tuple[str, str]]  # (owner, ..., option) -> value, pillar key
 _Path = tuple[str | int, ...]
 
 
@@ -32,7 +32,7 @@ _Path = tuple[str | int, ...]
 def values_have_one_place(objects: Objects) -> Iterator[Problem]:
     """Refuse a value under ``cib`` that contradicts the pillar key that also sets it.
 
-    What is only a default, or derived from other words, is replaced by what ``cib`` says.
+    A value under ``cib`` may override a default, or a value that is derived from other keys.
     """
     own = _values(objects.own)
     for key, (value, place) in _values(objects.spec.cib).items():
@@ -62,7 +62,7 @@ def _contradiction(place: str, value: str, other_place: str, ours: str) -> Probl
 
 
 def _values(cib: Cib) -> _Values:
-    """Return the values that always apply, each with its place, by what they are values of."""
+    """Return the values in ``cib`` that no rule restricts, with their pillar keys, by option."""
     values: _Values = {}
     for section in ("properties", "rsc_defaults"):
         _add_sets(values, (section,), getattr(cib, section), f"cib.{section}")
@@ -101,9 +101,9 @@ def _add_sets(values: _Values, owner: tuple[str, ...], sets: tuple[NvSet, ...], 
 
 
 def _find_setting(objects: Objects, key: tuple[str, ...], value: str) -> str:
-    """Return the place of the word that says ``value``, empty where none does.
+    """Return the pillar key that sets the CIB option ``key`` to ``value``; empty if none does.
 
-    That is a word of the same value without which the value would be another one.
+    A pillar key qualifies if it has that value, and changing it changes the option.
     """
     places = [*_COMMON, *filter(None, [objects.own_places.get(key[0])])]
     for place in places:
@@ -119,7 +119,7 @@ def _find_setting(objects: Objects, key: tuple[str, ...], value: str) -> str:
 
 
 def _settings(item: Any, path: _Path) -> Iterator[tuple[_Path, tuple[str, Any]]]:
-    """Yield path, value as it is written, and another value, of all that is said in ``item``."""
+    """Yield each non-default key in ``item``: its path, its value as text, and another value."""
     cls: Any = type(item)
     for name, meta in fields_of(cls) if dataclasses.is_dataclass(item) else ():
         value, default = getattr(item, name), default_of(cls, name)
@@ -158,7 +158,7 @@ def _at(item: Any, path: _Path) -> Any:
 
 
 def _replaced(item: Any, path: _Path, value: Any) -> Any:
-    """Return ``item`` with ``value`` at ``path``; of a mapping, ``value`` is the whole of it."""
+    """Return a copy of ``item`` with ``value`` at ``path``; a dict is replaced as a whole."""
     if not path or isinstance(item, dict):
         return value
     first, *rest = path

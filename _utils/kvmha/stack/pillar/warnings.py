@@ -1,4 +1,4 @@
-"""What is valid and probably not meant: told before a run and by ``validate_pillar``."""
+"""Warnings about valid but suspicious settings, shown before a run and by ``validate_pillar``."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ from kvmha.stack.vms.rules.open_ports import open_ports
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _MAPPER = "/dev/mapper/"
 _DRBD = re.compile(r"/dev/drbd[\d/_]")
-_LONG, _SHORT = 60, 1000  # by these factors a time differs whose unit was min for s, or ms for s
+_LONG, _SHORT = 60, 1000  # the error factors of writing min for s, and ms for s
 _STOP_WITH_AGENT = timedelta(seconds=90)  # the 60 s of ``_stops``, and time to shut down
 
 
 def warnings(spec: ClusterSpec) -> list[Problem]:
-    """Return what a person should look at; nothing of it keeps a run from starting."""
+    """Return the warnings about suspicious settings in ``spec``. None of them blocks a run."""
     checks = (
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
@@ -78,9 +78,9 @@ def _too_large(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _names(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of names that can be another disk on the next node, or after the next boot.
+    """Warn of device names that may be a different disk on another node, or after a reboot.
 
-    Where this program formats, they are refused: see ``device_names_are_stable``.
+    For disks that kvmha formats, they are errors: see ``device_names_are_stable``.
     """
     for place, path in devices(spec):
         if is_unstable(path):
@@ -93,7 +93,10 @@ def _names(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _aliases(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of a name that resembles an unused alias. Only the hosts know their other maps."""
+    """Warn of a device name that resembles an unused multipath alias.
+
+    Other unknown names pass, because only the hosts know their other maps.
+    """
     named = list(devices(spec))
     aliases = {alias.name for alias in spec.storage.multipath.aliases if alias.name}
     unused = aliases - {path.removeprefix(_MAPPER) for _, path in named}
@@ -107,7 +110,7 @@ def _aliases(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _consent(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of consent that names a device alone: it allows nothing, whatever is on that device."""
+    """Warn of a ``consent`` entry that names only a device, not its content: it has no effect."""
     for key, entries in vars(spec.consent).items():
         for index, entry in enumerate(entries):
             if len(entry.split()) == 1:
@@ -190,7 +193,7 @@ def _drbd(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _cluster_filesystems(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
-    """Yield the place and device of each, those of an adopted cluster too."""
+    """Yield the pillar key and device of each cluster filesystem, including those under ``cib``."""
     for index, filesystem in enumerate(spec.storage.filesystems):
         if filesystem.is_shared:
             yield f"storage.filesystems[{index}].device", filesystem.device
@@ -201,7 +204,7 @@ def _cluster_filesystems(spec: ClusterSpec) -> Iterator[tuple[str, str]]:
 
 
 def _times(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of a time that looks like a slip of the unit: a token of 5000s for 5000ms."""
+    """Warn of a duration that probably has the wrong unit, such as a token of 5000s for 5000ms."""
     for place, time, meta in of_kind(spec, "duration"):
         usual = usual_time(meta)
         if time >= _LONG * usual or time * _SHORT <= usual:

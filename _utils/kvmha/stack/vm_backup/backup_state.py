@@ -1,4 +1,4 @@
-"""What the folders of the VMs tell about their backups and other jobs. No NAS is touched."""
+"""The state of the VMs' backups and other jobs, read from the VMs' folders and not the NAS."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ from kvmha.stack.vms.files.tasks.record import is_task
 
 
 def histories(spec: ClusterSpec) -> dict[str, History]:
-    """Return the history of each VM that has one or is scheduled; a damaged one has failed."""
+    """Return the backup history of each VM that has one or is scheduled for backups.
+
+    A damaged history file counts as a failed backup.
+    """
     found = {}
     for vm, folder in _folders(spec) if spec.vm_backups.directory else ():
         try:
@@ -45,7 +48,7 @@ def scheduled_since(root: Path = Path("/")) -> float:
 
 
 def jobs(spec: ClusterSpec, node: str, running: Collection[str]) -> dict[str, str]:
-    """Return VM -> job, for the jobs on ``node``, and the short ones of VMs ``running`` here."""
+    """Return VM -> job, for the jobs that run on ``node`` and short jobs on the ``running`` VMs."""
     found = {}
     for vm, folder in _folders(spec):
         if vm in running and (folder / SCRATCH).exists():

@@ -1,4 +1,4 @@
-"""The timer that runs the scheduled backups and proofs on a node."""
+"""The systemd timer that runs the scheduled backups and proofs (boot tests) on a node."""
 
 from __future__ import annotations
 
@@ -19,6 +19,6 @@ DIRECTORY_ERROR = "/run/kvmha/backup-directory-error"
 
 
 def files(document: Mapping[str, Any], node: str) -> dict[str, str]:
-    """Return path -> text of the timer's files; ``document`` is the pillar's."""
+    """Return path -> content of the timer's units and settings; ``document`` is the pillar data."""
     settings = TIMER.settings(Settings(node, document))
     return settings | TIMER.units(timedelta(seconds=TICK_SECONDS))

@@ -1,4 +1,4 @@
-"""The domain of a backup, reduced to virtual hardware that names nothing of a host. See ADR 54."""
+"""A backup's domain XML, reduced to virtual hardware without references to a host. See ADR 54."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ from kvmha.stack.vms.domain.identity import derived_mac
 from kvmha.stack.vms.domain.overlays import base_of
 from kvmha.stack.vms.domain.pillar_entry import PathFacts, snippet
 
-_WORD = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
+_SAFE_VALUE = re.compile(r"[\w.:+ -]*|/dev/urandom", re.ASCII)
 _FIRMWARE = re.compile(
     r"/usr/share/(OVMF|AAVMF|ovmf|qemu|edk2/\w+)/\w[\w.-]*\.(fd|bin|qcow2)", re.ASCII
 )
 _FILE = re.compile(r"(?!.*_VARS\.)\w[\w.-]*\.(raw|qcow2|img)", re.ASCII)
-# The elements that are kept, each with those of its children; * is all that is below it.
+# The elements to keep, each with the children to keep; * keeps all descendants.
 _KEPT = {
     ".": "memory currentMemory vcpu iothreads genid on_poweroff on_reboot on_crash",
     "features | clock | pm | os/firmware": "*",
@@ -53,7 +53,7 @@ _KEPT = {
     "devices/controller | devices/memballoon | devices/watchdog | devices/panic": "*",
 }
 # Elements that are created again, here or from the pillar, and so not reported as left out.
-_ANEW = (
+_RECREATED = (
     "name | uuid | metadata | resource | seclabel | os/nvram/* | devices/emulator | devices/serial"
     " | devices/console | devices/graphics | devices/audio[@type='none'] | devices/*/alias"
     f" | devices/channel[target/@name='{AGENT}'] | devices/disk/source | devices/disk/backingStore"
@@ -62,18 +62,19 @@ _ANEW = (
 
 
 def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Element, list[str]]:
-    """Return the domain ``saved`` as ``name``, and the names of all that is left out of it.
+    """Return a sanitized copy of the domain ``saved``, and the names of the removed elements.
 
-    It has only ``disks``, without their sources, and no UUID. Raises KvmhaError if it is no VM.
+    The copy is called ``name``, and has no UUID and only ``disks``, without their sources. Raises
+    KvmhaError if an essential part, such as the memory size, is missing.
     """
     root = copy.deepcopy(saved)
     if missing := [disk.target for disk in disks if disk_of(root, disk.target) is None]:
         from kvmha.upgrades.vm_backups import add_missing_disks  # noqa: PLC0415 - ADR 80
 
         add_missing_disks(root, dict.fromkeys(missing))
-    if root.xpath("os/boot/@dev") == BOOT_ORDER:  # it comes back with the drive, as the pillar's
+    if root.xpath("os/boot/@dev") == BOOT_ORDER:  # the pillar adds it again, with the CD drive
         etree.strip_elements(root.find("os"), "boot")
-    anew, kept = set(root.xpath(_ANEW)), _kept(root, disks)
+    anew, kept = set(root.xpath(_RECREATED)), _kept(root, disks)
     for store in root.xpath("os/nvram"):
         store.text = None
         store.attrib.pop("type", None)
@@ -98,7 +99,7 @@ def hardware(saved: Element, name: str, disks: Sequence[SavedDisk]) -> tuple[Ele
     if saved.xpath("devices/graphics"):
         domain.add(domain.add(devices, "graphics", type="vnc"), "listen", type="socket")
     created = domain_hardware.recorded(saved)
-    if created and all(map(_WORD.fullmatch, astuple(created))):
+    if created and all(map(_SAFE_VALUE.fullmatch, astuple(created))):
         domain_hardware.record(root, created)
     return root, list(dict.fromkeys(left_out))
 
@@ -115,18 +116,18 @@ def _kept(root: Element, disks: Sequence[SavedDisk]) -> set[Element]:
 
 
 def _prune(element: Element, kept: set[Element], anew: set[Element]) -> list[str]:
-    """Remove all below ``element`` that is not ``kept`` or is no plain word; return the names."""
+    """Remove descendants that are not ``kept``, and unsafe values; return the removed names."""
     left_out = []
     for child in list(element):
         child.tail, text = None, (child.text or "").strip()
-        allowed = _FIRMWARE if child.tag == "loader" and text else _WORD
+        allowed = _FIRMWARE if child.tag == "loader" and text else _SAFE_VALUE
         if child not in kept or not allowed.fullmatch(text):
             left_out += [] if child in anew else [_name_of(child)]
             element.remove(child)
             continue
         child.text = text or None
         for key, value in child.items():
-            if not (_FIRMWARE if key == "template" else _WORD).fullmatch(value) or "{" in key:
+            if not (_FIRMWARE if key == "template" else _SAFE_VALUE).fullmatch(value) or "{" in key:
                 left_out.append(f"{_name_of(child)}@{etree.QName(key).localname}")
                 del child.attrib[key]
         left_out += _prune(child, kept, anew)
@@ -139,7 +140,7 @@ def _name_of(element: Element) -> str:
     tags = [item.tag.rpartition("}")[2] for item in (element, *element.iterancestors())]
     name = ".".join(tag for tag in reversed(tags[:-1]) if tag != "devices")
     target = element.xpath("string(self::disk/target/@dev)")
-    return f"{name}[{target}]" if target and _WORD.fullmatch(target) else name
+    return f"{name}[{target}]" if target and _SAFE_VALUE.fullmatch(target) else name
 
 
 def _require_parts(root: Element, disks: Sequence[SavedDisk]) -> None:
@@ -158,12 +159,12 @@ def _require_parts(root: Element, disks: Sequence[SavedDisk]) -> None:
 
 
 def disk_of(root: Element, target: str) -> Element | None:
-    """Return the disk ``target`` of a domain."""
+    """Return the domain's disk element with the target device ``target``, or None."""
     return next(iter(root.xpath("devices/disk[target[1]/@dev=$target]", target=target)), None)
 
 
 def attach(root: Element, target: str, path: str, image_format: str) -> Element:
-    """Make the file ``path`` the disk ``target`` of a domain from ``hardware``; return the disk."""
+    """Make the image ``path`` the source of a sanitized domain's disk ``target``; return it."""
     disk: Element = disk_of(root, target)
     disk.attrib.clear()
     disk.attrib.update({"type": "file", "device": "disk"})
@@ -182,7 +183,7 @@ def set_uuid(root: Element, text: str) -> None:
 
 
 def uuid_of(root: Element) -> str:
-    """Return the UUID of a domain as libvirt spells it; nothing unless it has a valid one."""
+    """Return the domain's UUID in libvirt's format; empty if it is missing or invalid."""
     try:
         return str(uuid.UUID(root.findtext("uuid", "").strip()))
     except ValueError:
@@ -190,9 +191,10 @@ def uuid_of(root: Element) -> str:
 
 
 def place(root: Element, saved: Element, folder: str, disks: Sequence[SavedDisk]) -> None:
-    """Put the disks of a domain from ``hardware`` into ``folder``, with their ``saved`` names.
+    """Point the disks of the sanitized domain ``root`` to files in ``folder``.
 
-    Disks and cards are recorded as the pillar's, which then keep their targets and MACs.
+    The files keep their names from ``saved`` if those are safe and unique. Disks and interfaces are
+    marked as managed by the pillar, so that they keep their targets and MACs.
     """
     had = domain.disk_files(saved)
     names = [base_of(had.get(disk.target, "")).rpartition("/")[2] for disk in disks]
@@ -209,7 +211,7 @@ def place(root: Element, saved: Element, folder: str, disks: Sequence[SavedDisk]
 
 
 def identify(spec: ClusterSpec, root: Element, saved: Element, *, is_clone: bool) -> None:
-    """Give a domain from ``hardware`` its ``saved`` identity; a clone that of a new VM."""
+    """Give the domain ``root`` the UUID and MACs of ``saved``, or new ones if it is a clone."""
     cluster, name = spec.cluster.first_name, root.findtext("name")
     set_uuid(root, (not is_clone and uuid_of(saved)) or domain_uuid(cluster, name))
     for index, card in enumerate(root.iterfind("devices/interface")):
@@ -219,9 +221,9 @@ def identify(spec: ClusterSpec, root: Element, saved: Element, *, is_clone: bool
 
 
 def with_identity(text: str, vm: Vm, source: Element) -> str:
-    """Return the domain XML ``text`` with the UUID and MACs of ``source``, unless it has that UUID.
+    """Return the domain XML ``text`` of a newly created VM with the UUID and MACs of ``source``.
 
-    It is then that of a newly created VM. MACs that the pillar names stay.
+    XML that already has that UUID, or has none, is unchanged. MACs that the pillar sets are kept.
     """
     root = domain.parse(text)
     if uuid_of(root) in ("", uuid_of(source)):
@@ -240,7 +242,7 @@ def with_new_generation(text: str) -> str:
 
 
 def entry_note(item: Mapping[str, Any]) -> str:
-    """Return the line from which a user copies an ``entry``."""
+    """Format a VM's pillar entry as a one-line note, for the user to copy into ``vms``."""
     line = yaml.safe_dump(dict(item), default_flow_style=True, sort_keys=False, width=math.inf)
     return f"for the pillar, under vms: {line.strip()}"
 
@@ -248,7 +250,7 @@ def entry_note(item: Mapping[str, Any]) -> str:
 def entry(
     spec: ClusterSpec, root: Element, saved: Element, disks: Sequence[SavedDisk], *, is_clone: bool
 ) -> dict[str, Any]:
-    """Return the item of the pillar's ``vms`` for a domain that has its ``place``."""
+    """Return the entry for the pillar's ``vms`` that describes ``root``. Call ``place`` first."""
     paths = domain.disk_files(root)
     sizes = {paths[disk.target]: PathFacts(size=disk.size) for disk in disks}
     item = snippet(spec, root.findtext("name"), root, "", sizes)

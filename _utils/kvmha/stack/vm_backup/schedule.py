@@ -1,8 +1,8 @@
-"""When backups and proofs are due or overdue, and which backups are kept. See ADR 75.
+"""When backups and proofs (boot tests) are due or overdue, and which backups are kept. See ADR 75.
 
-Time is cut into intervals that begin at ``vm_backups.hour``, and each gets one run. So a late run
-does not delay the next one, and a missed one is made up for at once. The intervals of full backups
-and proofs begin on another night for each VM.
+Time is divided into intervals that begin at ``vm_backups.hour``, and each gets one run. So a late
+run does not delay the next one, and a missed one is made up for at once. The intervals of full
+backups and proofs are staggered: they begin on different nights for different VMs.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _UNKNOWN_SIZE = 64 << 30  # of a disk that has none in the pillar
 
 @immutable
 class Policy:
-    """The settings of one VM. ``rate`` is bytes/s, and zero is none."""
+    """The backup schedule and retention of one VM. ``rate`` is bytes/s; zero is off or no limit."""
 
     every: timedelta
     full_every: timedelta
@@ -46,7 +46,11 @@ class Policy:
 
 @immutable
 class Run:
-    """A due backup or proof. The lowest ``rank`` in the cluster begins, but ``not_before``."""
+    """A backup or proof that is due.
+
+    The run with the lowest ``rank`` in the cluster starts first, but not before the time
+    ``not_before``.
+    """
 
     vm: str
     kind: str
@@ -55,7 +59,7 @@ class Run:
 
 
 def policy(spec: ClusterSpec, vm: str) -> Policy:
-    """Return the settings of ``vm`` over those of the cluster. It need not be in the pillar."""
+    """Merge the backup settings of ``vm`` over the cluster's. The VM need not be in the pillar."""
     common = spec.vm_backups
     own = next((it.backup for it in spec.vms if it.name == vm), None) or VmBackup()
     values = vars(common) | {key: value for key, value in vars(own).items() if value is not None}
@@ -73,21 +77,24 @@ def policy(spec: ClusterSpec, vm: str) -> Policy:
 
 
 def intervals(spec: ClusterSpec, vm: str) -> dict[str, timedelta]:
-    """Return the time between two runs of each kind that is scheduled for ``vm``."""
+    """Return the intervals of the scheduled backups and proofs of ``vm``, by kind of run."""
     rules = policy(spec, vm)
     every = {BACKUP: rules.every, PROOF: rules.prove_every}
     return {kind: interval for kind, interval in every.items() if interval}
 
 
 def due(spec: ClusterSpec, vm: str, history: History, now: float) -> list[str]:
-    """Return the kinds of runs that ``vm`` needs now.
+    """Return the kinds of runs (BACKUP, PROOF) that are due for ``vm``.
 
-    A failed backup is repeated at growing distances; a failed proof once, with the next backup.
+    A failed backup is retried with growing delays. A failed proof is retried once, after the next
+    backup.
     """
     rules, backups, proofs, kinds = policy(spec, vm), history.backups, history.proofs, []
     if rules.every:
         last, wait = backups.last, _RETRY_SECONDS[: max(backups.failures, 1)][-1]
-        is_new = _number(rules, rules.every, last.time) != _number(rules, rules.every, now)
+        is_new = _interval_index(rules, rules.every, last.time) != _interval_index(
+            rules, rules.every, now
+        )
         if is_new or (last.error and now >= last.time + wait):
             kinds.append(BACKUP)
     if rules.prove_every and backups.good.time:
@@ -117,10 +124,10 @@ def next_run(spec: ClusterSpec, vm: Vm, history: History, now: float) -> Run | N
 
 
 def overdue(spec: ClusterSpec, vm: str, history: History, now: float, since: float) -> list[str]:
-    """Return the kinds of runs that have not succeeded for two intervals.
+    """Return the kinds of runs (BACKUP, PROOF) that have not succeeded for two intervals.
 
-    Without any success, they count from the VM's first schedule; if no timer has noted that,
-    ``since`` the last deployment. 0 is not yet.
+    Without any success, the time counts from when the VM was first scheduled or, if no timer has
+    recorded that, from ``since``, the last deployment. If ``since`` is 0, nothing is overdue.
     """
     return [
         kind
@@ -133,9 +140,10 @@ def overdue(spec: ClusterSpec, vm: str, history: History, now: float, since: flo
 def why_full(
     spec: ClusterSpec, vm: str, chain: Sequence[Manifest], history: History, now: float
 ) -> str:
-    """Return why no backup may build on ``chain``, whose full one is last; nothing if one may.
+    """Return why the next backup must be a full one; empty if it may build on ``chain``.
 
-    A series of failed boots costs one full backup: if that does not help, no other will.
+    ``chain`` ends with its full backup. A series of failed boot tests causes only one full backup:
+    if that does not help, another will not either.
     """
     if not chain:
         return "the first one"
@@ -151,10 +159,10 @@ def why_full(
 
 
 def kept(rules: Policy, manifests: Sequence[Manifest]) -> set[str]:
-    """Return the names of the backups to keep, without those that they build on.
+    """Return the names of the backups to keep, not including the parents that they depend on.
 
-    Of a day, week or month, that is the first one with the shortest chain. As in restic, periods
-    without a backup do not count.
+    For each day, week or month, the earliest backup with the shortest chain is kept. As in restic,
+    periods without a backup do not count.
     """
     depths: dict[str, int] = {}
     for it in sorted(manifests, key=lambda it: it.name):
@@ -167,15 +175,18 @@ def kept(rules: Policy, manifests: Sequence[Manifest]) -> set[str]:
 
     return {
         *list(depths)[-rules.keep :],
-        *one_of_each(rules.keep_daily, lambda time: _number(rules, _DAY, time)),
-        *one_of_each(rules.keep_weekly, lambda time: _number(rules, 7 * _DAY, time)),
+        *one_of_each(rules.keep_daily, lambda time: _interval_index(rules, _DAY, time)),
+        *one_of_each(rules.keep_weekly, lambda time: _interval_index(rules, 7 * _DAY, time)),
         *one_of_each(rules.keep_monthly, lambda time: int(f"{_local(rules, time):%Y%m}")),
     }
 
 
 @immutable
 class _Cycle:
-    """Intervals of ``length`` that begin ``offset`` late. A run ``spares`` a time after it."""
+    """Repeating intervals of ``length``, shifted by ``offset``, that each need one run.
+
+    A run also counts for the next interval if that begins within ``spares`` after it.
+    """
 
     rules: Policy
     length: timedelta
@@ -183,26 +194,27 @@ class _Cycle:
     spares: timedelta
 
     def number(self, time: float, later: timedelta = ZERO) -> int:
-        return _number(self.rules, self.length, time, later - self.offset)
+        return _interval_index(self.rules, self.length, time, later - self.offset)
 
     def is_due(self, last: float, now: float) -> bool:
         return not self.number(last) <= self.number(now) <= self.number(last, self.spares)
 
 
 def _cycle(spec: ClusterSpec, vm: str, kind: str) -> _Cycle:
-    """Return the intervals of the full backups of ``vm``, or of its proofs: a night later."""
+    """Return the cycle of the full backups of ``vm``, or that of its proofs, a night later."""
     rules = policy(spec, vm)
     length = rules.full_every if kind == BACKUP else rules.prove_every
     step = max(rules.every, _DAY) if kind == BACKUP else _DAY
     nights = max(length // step, 1)
-    night = (int(_place(spec, vm) * nights) + (kind == PROOF)) % nights
+    night = (int(_position(spec, vm) * nights) + (kind == PROOF)) % nights
     return _Cycle(rules, length, night * step, (nights - 1) // 2 * step)
 
 
-def _place(spec: ClusterSpec, vm: str) -> float:
-    """Lay the VMs end to end from 0 to 1, the largest first, and return the middle of ``vm``.
+def _position(spec: ClusterSpec, vm: str) -> float:
+    """Return a position from 0 to 1 for ``vm`` that spreads the VMs over the nights by disk size.
 
-    Unlike a best fit, this moves few VMs to another night when one is added or grows.
+    The VMs are laid end to end, the largest first, and the position is the middle of ``vm``. Unlike
+    a best fit, this moves few VMs to another night when one is added or grows.
     """
     common = spec.vm_backups
     sizes = {
@@ -221,8 +233,8 @@ def _size(vm: Vm) -> int:
     return sum(disk.size or _UNKNOWN_SIZE for disk in vm.disks)
 
 
-def _number(rules: Policy, length: timedelta, time: float, later: timedelta = ZERO) -> int:
-    """Return which interval of ``length`` has the local time that is ``later`` than ``time``."""
+def _interval_index(rules: Policy, length: timedelta, time: float, later: timedelta = ZERO) -> int:
+    """Return the index of the interval of ``length`` that contains ``time`` plus ``later``."""
     return (int((_local(rules, time) - _SUNDAY).total_seconds()) * SECOND + later) // length
 
 

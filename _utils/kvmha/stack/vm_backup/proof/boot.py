@@ -1,6 +1,6 @@
-"""Booting a backup in a child, with which its domain and its NBD servers end. See ADR 54.
+"""Booting a backup from a child process, whose exit ends the domain and NBD servers. See ADR 54.
 
-Only that child and its qemu-nbd touch the NAS. libvirtd and QEMU see sockets.
+Only that child and its qemu-nbd access the NAS. libvirtd and QEMU see only sockets.
 """
 
 from __future__ import annotations
@@ -45,15 +45,15 @@ _BEATS, _BEAT_SECONDS = 4, 10.0
 
 
 class Unbootable(KvmhaError):
-    """The backup was tried, and its guest has not come up."""
+    """The backup was booted, or that was attempted, but its guest did not come up."""
 
 
 class Silent(Unbootable):
-    """The guest runs, but has not answered."""
+    """The guest runs, but did not respond in time."""
 
 
 class Boot:
-    """The domain ``name``, with the hardware ``root``, in which ``backup`` of ``vm`` boots."""
+    """A test boot of a VM's backup, in the temporary domain ``name`` with the XML ``root``."""
 
     def __init__(self, here: NodeContext, vm: Vm, backup: Backup) -> None:
         self._here, self._vm, self.backup = here, vm, backup
@@ -67,7 +67,7 @@ class Boot:
         self._log = Path(QEMU_LOGS, f"{self.name}-serial.log")
 
     def run(self, task: Task) -> None:
-        """Return when the guest has answered; raise Unbootable if it does not."""
+        """Boot the backup and clean up; raise Unbootable if the guest does not respond."""
         self._clean_up()
         try:
             self._write_scratch()
@@ -78,9 +78,10 @@ class Boot:
             self._clean_up()
 
     def socket(self, target: str) -> Path:
-        """Return the socket for a disk.
+        """Return the path of the NBD socket for the disk ``target``.
 
-        virt-aa-helper has no rule for an NBD socket, but gives each domain the files of this name.
+        It is named like a PID file: virt-aa-helper has no rule for an NBD socket, but allows each
+        domain to use files of this name.
         """
         return self._sockets / target / f"{self.name}.pid"
 
@@ -122,7 +123,7 @@ class Boot:
         return str(root.xpath("string(host/secmodel[model='dac']/baselabel)")) or "+0"
 
     def _serve(self, servers: ExitStack, user: str, target: str) -> tuple[str, str]:
-        """Offer a disk to QEMU's ``user`` alone; return the socket and the export's name."""
+        """Export a disk over NBD to QEMU's ``user`` only; return the socket and the export name."""
         runner, image = self._here.runner, _chain(self.backup.layers[target])
         label = [f"--selinux-label={_SOCKET_LABEL}"] if selinux.is_enabled() else []
         try:
@@ -142,7 +143,7 @@ class Boot:
         return str(socket), export["export"]
 
     def _kill(self) -> None:
-        """A QEMU that waits for a read ignores SIGTERM, and libvirtd would wait for it."""
+        """Send SIGKILL to QEMU: blocked in a read, it ignores SIGTERM, and libvirtd would wait."""
         for name, process in guest_processes():
             if name == self.name:
                 with suppress(ProcessLookupError):
@@ -157,7 +158,7 @@ class Boot:
 
 
 def agent_answers(libvirt: Libvirt, name: str) -> bool:
-    """Return True if the domain ``name`` runs on this host, and its guest agent answers."""
+    """Return True if the domain ``name`` runs on this host, and its guest agent responds."""
     with suppress(CommandFailed):
         libvirt.run("qemu-agent-command", name, '{"execute": "guest-ping"}')
         return True
@@ -165,7 +166,7 @@ def agent_answers(libvirt: Libvirt, name: str) -> bool:
 
 
 def _chain(layers: Sequence[Layer]) -> Options:
-    """Return ``layers`` as one image, whatever their headers name as backing files."""
+    """Return QEMU's options for ``layers`` as a backing chain, overriding the images' headers."""
     image: Options = {}
     for layer in reversed(layers):
         file = {"driver": "file", "filename": layer.path, "locking": "off"}
@@ -178,26 +179,30 @@ def _chain(layers: Sequence[Layer]) -> Options:
     return image
 
 
-class _Over(Exception):
-    """The domain is not needed any more."""
+class _StopDomain(Exception):
+    """Raised to stop virsh, and with it the test domain, once the guest has been checked."""
 
 
 def _while_running(
     here: NodeContext, xml: Path, name: str, watch: Callable[[], None], seconds: float
 ) -> None:
-    """Call ``watch`` while the domain runs. libvirt ends it with virsh, and virsh ends with us."""
+    """Start the domain from ``xml``, call ``watch``, and then destroy the domain.
+
+    The domain cannot outlive this process: libvirt destroys it when virsh exits, and virsh exits
+    with us.
+    """
 
     def on_output(text: str) -> None:
-        if text.strip():  # virsh says that it has created the domain
+        if text.strip():  # virsh reports that it has created the domain
             watch()
-            raise _Over
+            raise _StopDomain
 
     limit = int(2 * (seconds + STALL_SECONDS))
     create = shlex.join(["create", "--autodestroy", str(xml)])
     stay = f"event --domain {name} --event lifecycle --loop --timeout {limit}"
     try:
         Libvirt(here.runner, here.uri).follow(f"{create}; {stay}", on_output, timeout=limit)
-    except _Over:
+    except _StopDomain:
         return
     except CommandFailed as error:
         if error.returncode is None:
@@ -209,7 +214,7 @@ def _while_running(
 
 @dataclass
 class _Guest:
-    """The guest of the domain ``name``, whose console is in ``log`` and whose disks on ``nas``."""
+    """The guest in the test domain ``name``; ``log`` is its console, ``nas`` its backup folder."""
 
     libvirt: Libvirt
     vm: Vm
@@ -221,13 +226,13 @@ class _Guest:
     next_beat: float = 0.0
 
     def wait(self, seconds: float, advance: Advance) -> None:
-        """Return when the guest has answered. Time in which the NAS hangs does not count."""
+        """Wait up to ``seconds`` for the guest to respond, not counting time when the NAS hangs."""
         began = time.monotonic()
 
         def clock() -> float:
             nonlocal began
             spent = time.monotonic() - began
-            os.statvfs(self.nas)  # no cache answers this
+            os.statvfs(self.nas)  # never cached, so it blocks while the NAS hangs
             began = time.monotonic() - spent
             advance("waiting for the guest", int(1000 * spent), 0)
             return spent
@@ -250,7 +255,7 @@ class _Guest:
         return "" if self._has_heartbeat() else "neither the guest agent nor the console responds"
 
     def _has_heartbeat(self) -> bool:
-        """Count a beat if the console has grown, and has a whole line, long after the last beat."""
+        """Poll the console; return True once it has had new output four times, 10 s apart."""
         now, (size, line) = time.monotonic(), images.tail(self.log)
         if line and size != self.size and now >= self.next_beat:
             self.beats, self.next_beat = self.beats + 1, now + _BEAT_SECONDS

@@ -1,6 +1,6 @@
-"""The proof of a backup: it boots in isolation until its guest answers, and it is verified.
+"""The proof of a backup: a boot test in isolation, and a verification of its checksums.
 
-Only a fault of the backup fails it. Anything else means that it could not be tried. See ADR 54.
+Only a fault in the backup fails a proof. Any other error means that it was not tried. See ADR 54.
 """
 
 from __future__ import annotations
@@ -29,23 +29,25 @@ from kvmha.stack.vms.files.tasks.tasks import Task, running
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.processes import guest_processes
 
-# The host's spare memory at the boot, and later, when QEMU has taken its own share.
+# The memory that must stay free on the host: before the boot, and once QEMU has taken its overhead.
 _RESERVE, _LAST_RESERVE = 256 * MIB, 64 * MIB
 _MEMORY_SECONDS = 3.0
 
 
 @looks
 def provable(here: NodeContext, vm: str, backup: str = "") -> str:
-    """Return the backup that ``prove`` would boot; raise KvmhaError if it could not begin here."""
+    """Return the name of the backup to boot-test; raise KvmhaError if this node cannot test it."""
     refuse_busy(here.cluster.folder_of(here.vm(vm)), PROOF)
-    return _fitting(here, here.vm(vm), find(here.cluster, vm, backup, prefer_own=True)).backup.name
+    return _prepare_boot(
+        here, here.vm(vm), find(here.cluster, vm, backup, prefer_own=True)
+    ).backup.name
 
 
 @lasts
 def prove(here: NodeContext, vm: str, backup: str = "") -> Attempt:
-    """Boot ``backup`` of ``vm``, by default its newest; record the outcome, and return it.
+    """Boot-test and verify a VM's backup, by default the newest; record and return the result.
 
-    Raises Refused, and records neither success nor failure, if the proof could not be tried.
+    Raises Refused, and records neither success nor failure, if the test could not be tried.
     """
     machine = here.vm(vm)
     folder = here.cluster.folder_of(machine)
@@ -63,7 +65,7 @@ def prove(here: NodeContext, vm: str, backup: str = "") -> Attempt:
             raise
         except (KvmhaError, OSError) as failure:
             cause = of_system(failure) if isinstance(failure, OSError) else failure
-            raise _untried(machine, cause.message, cause.hint) from None
+            raise _not_tried_error(machine, cause.message, cause.hint) from None
         attempt = _record(here, machine, task, None)
         task.conclude("the guest answered")
     if attempt.error:
@@ -82,10 +84,13 @@ def _record(here: NodeContext, vm: Vm, task: Task, error: KvmhaError | None) -> 
 
 
 def _prove(here: NodeContext, task: Task, vm: Vm, backup: Backup) -> None:
-    """The boot comes first: it takes minutes, and it is the part that may be impossible."""
+    """Boot the backup, then verify its checksums.
+
+    The boot comes first: it takes minutes, and it is the part that may be impossible.
+    """
     task.write(replace(task.record, subject=backup.name))
-    failure = _boot(here, task, vm, _fitting(here, vm, backup))
-    is_mute = isinstance(failure, Silent) and not _can_answer(here, vm)
+    failure = _boot(here, task, vm, _prepare_boot(here, vm, backup))
+    is_mute = isinstance(failure, Silent) and not _can_respond(here, vm)
     for layers in backup.layers.values():
         verify(task, layers)
     if is_mute:  # no success, but the schedule must not read it all again before its interval
@@ -95,7 +100,7 @@ def _prove(here: NodeContext, task: Task, vm: Vm, backup: Backup) -> None:
         store.write_history(here.cluster, vm, history.having(PROOF, proofs))
         why = "it has neither a guest agent nor a heartbeat; the backup's checksums are right"
         hint = "install qemu-guest-agent in the guest, or turn off its scheduled proofs"
-        raise _untried(vm, why, hint)
+        raise _not_tried_error(vm, why, hint)
     if failure:
         raise failure
 
@@ -117,8 +122,8 @@ def _boot(here: NodeContext, task: Task, vm: Vm, boot: Boot) -> Unbootable | Non
     return None
 
 
-def _can_answer(here: NodeContext, vm: Vm) -> bool:
-    """Return True if the guest is known to answer once it has booted."""
+def _can_respond(here: NodeContext, vm: Vm) -> bool:
+    """Return True if the guest is known to have a guest agent or a serial heartbeat."""
     return bool(
         vm.heartbeat == "serial"
         or (vm.monitor and vm.monitor.guest_agent)
@@ -127,11 +132,11 @@ def _can_answer(here: NodeContext, vm: Vm) -> bool:
     )
 
 
-def _fitting(here: NodeContext, vm: Vm, backup: Backup) -> Boot:
-    """Return the boot of ``backup``; raise Refused or NoRoom if it cannot be tried here."""
+def _prepare_boot(here: NodeContext, vm: Vm, backup: Backup) -> Boot:
+    """Return a ``Boot`` for ``backup``; raise Refused or NoRoom if it cannot be tried here."""
     if backup.manifest.identity not in ("", store.identity(here.cluster, vm.name).id):
         why = f"backup {backup.name} is of another VM of that name"
-        raise _untried(vm, why, f"salt-run kvmha.backup_vm {vm.name}")
+        raise _not_tried_error(vm, why, f"salt-run kvmha.backup_vm {vm.name}")
     boot = Boot(here, vm, backup)
     _require_memory(here, vm, boot, _RESERVE)
     room.require([(proof_boot.SCRATCH, 0)], f"the proof of {vm.name}")
@@ -149,7 +154,7 @@ def _require_memory(here: NodeContext, vm: Vm, boot: Boot, reserve: int) -> None
     if own + reserve > spare:
         needed, free = values.rounded_size(own + reserve), values.rounded_size(max(spare, 0))
         hint = f"choose another host: salt-run kvmha.prove_backup {vm.name} node=NODE"
-        raise _untried(
+        raise _not_tried_error(
             vm, f"it needs {needed} of memory, but {here.node} has {free} to spare", hint
         )
 
@@ -161,5 +166,5 @@ def _resident(process: int) -> int:
     return 0
 
 
-def _untried(vm: Vm, why: str, hint: str) -> Refused:
+def _not_tried_error(vm: Vm, why: str, hint: str) -> Refused:
     return Refused(f"the proof of {vm.name} could not be tried: {why}", hint=hint)

@@ -39,10 +39,11 @@ _VARIABLES_BYTES, _TPM_BYTES, _TPM_FILES = 65 * MIB, 4 * MIB, 32
 
 @immutable
 class Backup:
-    """A backup in the ``folder`` of its VM, with all but its disks in memory.
+    """A validated backup in its VM's backup ``folder``; everything but the disks is in memory.
 
-    ``layers`` has the files of each disk, the full one last, and ``lengths`` the bytes of each.
-    ``variables`` are UEFI's, and ``tpm`` has files by their paths in the folder of a VM.
+    ``text`` is the domain XML. ``layers`` has each disk's chain of files, the full backup last, and
+    ``lengths`` their sizes in bytes. ``variables`` are the UEFI variables. ``tpm`` has the TPM's
+    files, by their paths relative to a VM's folder.
     """
 
     folder: Path
@@ -62,7 +63,7 @@ class Backup:
 
     @property
     def disks(self) -> tuple[SavedDisk, ...]:
-        """The disks that it has."""
+        """The disks in the backup."""
         return self.manifest.disks
 
     def xml(self) -> domain.Element:
@@ -70,12 +71,12 @@ class Backup:
         return domain.parse(self.text)
 
     def room(self, disk: SavedDisk) -> int:
-        """Return the most that ``disk`` takes as a thin file."""
+        """Return the maximum bytes that ``disk`` occupies when it is restored as a sparse file."""
         return min(disk.size, sum(self.lengths[layer.path] for layer in self.layers[disk.target]))
 
 
 def require_name(name: str) -> None:
-    """Raise KvmhaError unless a VM or a cluster can have ``name``."""
+    """Raise KvmhaError unless ``name`` is a valid name for a VM or a cluster."""
     if not re.fullmatch(_NAME, name, re.ASCII):
         raise KvmhaError(f"{name!r} is not a name", hint="use letters, digits, '.', '-' and '_'")
 
@@ -83,10 +84,12 @@ def require_name(name: str) -> None:
 def find(
     cluster: ClusterSpec, vm: str, name: str = "", former: str = "", *, prefer_own: bool = False
 ) -> Backup:
-    """Return the backup ``name`` of ``vm``, or its newest, by this or the ``former`` cluster.
+    """Find and validate the backup ``name`` of ``vm``, by default the newest.
 
-    A child reads the directory. Raises KvmhaError if there is none, Hangs, and Damaged.
-    If several VMs of that name have backups, it raises Refused without ``name`` or ``prefer_own``.
+    With ``former``, the backups of the cluster of that name are searched. A child process reads the
+    directory. Raises KvmhaError if there is no such backup, Hangs if the storage does not respond,
+    and Damaged. If several VMs of that name have backups, raises Refused unless ``name`` or
+    ``prefer_own`` is given.
     """
     require_name(vm)
     try:
@@ -101,9 +104,9 @@ def find(
 
 
 def holding(own: Path, vm: str, names: Sequence[str]) -> Path:
-    """Return the folder ``own`` of ``vm``, unless ``names`` are backups of an earlier namesake.
+    """Return the folder with the backups ``names``: ``own``, or that of an earlier VM named ``vm``.
 
-    The two differ only for a renamed VM. Call this in a child.
+    The two differ only for a renamed VM. Call this in a child process, since the NAS may hang.
     """
     other = own.with_name(vm)
     if other != own and {*names} & ({*store.names(other)} - {*store.names(own)}):
@@ -114,10 +117,11 @@ def holding(own: Path, vm: str, names: Sequence[str]) -> Path:
 def check(
     folder: Path, chain: Sequence[Manifest], path: Path | None = None, *, firmware: bool = True
 ) -> Backup:
-    """Return the first backup of ``chain``; raise Damaged if a restore would reject its own files.
+    """Validate and return the first backup of ``chain``; raise Damaged if it is not restorable.
 
-    Call this in a child. ``path`` is the folder of a draft. The disks' checksums are not compared.
-    Without ``firmware``, its files are left out.
+    Only its own files are checked, and not the disks' checksums. ``path`` is the folder of an
+    unfinished backup. Without ``firmware``, the UEFI and TPM files are skipped. Call this in a
+    child process, since the NAS may hang.
     """
     own = _Folder(path or folder / chain[0].name, chain[0])
     lengths, text = own.check_disks(), own.read(_XML, limits.DOMAIN.most).decode(errors="replace")
@@ -162,7 +166,7 @@ def _find(
 def _choose(
     folder: Path, name: str, identity: Identity, advance: Advance, *, prefer_own: bool
 ) -> tuple[str, tuple[str, ...]]:
-    """Return ``name``, or else the newest backup of the VM ``identity``; and notes on namesakes."""
+    """Return ``name`` or else the VM's newest backup, and notes on other VMs of the same name."""
     vm, names = folder.name, store.names(folder)
     if not names:
         others = [path.parent.name for path in folder.parents[1].glob(f"*/{vm}") if path != folder]
@@ -194,7 +198,10 @@ def _choose(
 
 
 def _refuse_namesakes(vm: str, own: str, foreign: Mapping[str, str]) -> None:
-    """Leave the choice to the user: after a disaster, the present VM is a new and empty one."""
+    """Raise Refused if several VMs named ``vm`` have backups.
+
+    The user must choose: after a disaster, the present VM is a new and empty one.
+    """
     others = sorted({owner: name for name, owner in foreign.items()}.values(), reverse=True)
     newest = [f"{own} of the present {vm}"] if own else []
     newest += [f"{name} of a former {vm}, or another cluster's" for name in others]
@@ -220,7 +227,7 @@ def _layers(folder: Path, chain: Sequence[Manifest], disk: SavedDisk) -> list[La
 
 @immutable
 class _Folder:
-    """The files of one backup. A draft has a hidden ``path``."""
+    """The files of one backup. An unfinished backup has a hidden ``path``."""
 
     path: Path
     manifest: Manifest
@@ -251,7 +258,7 @@ class _Folder:
         return contents
 
     def read(self, file: str, most: int) -> bytes:
-        """Return a file of at ``most`` so many bytes, verified."""
+        """Return the content of ``file``; raise Damaged if over ``most`` bytes or corrupt."""
         with self._opened(file) as stream:
             if (length := os.fstat(stream.fileno()).st_size) > most:
                 raise self.damaged(file, "it is too large")
@@ -261,7 +268,7 @@ class _Folder:
         return data
 
     def damaged(self, file: str, why: str) -> Damaged:
-        """Return the error about ``file``."""
+        """Return the exception which reports that ``file`` is damaged, and ``why``."""
         hint = f"choose another backup=NAME from: salt-run kvmha.vm_backups {self.path.parent.name}"
         return Damaged(printable.line(f"{self.path / file} is damaged: {why}"), hint=hint)
 

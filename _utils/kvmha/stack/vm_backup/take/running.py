@@ -1,7 +1,7 @@
-"""The disks of a running VM at one instant, exported by libvirt. See ADR 53.
+"""Point-in-time export of a running VM's disks, with libvirt's backup API. See ADR 53.
 
-QEMU saves data that the guest overwrites in scratch files in the VM's folder, and never
-touches the backups' directory. libvirt knows a checkpoint only for as long as a call needs it.
+QEMU saves data that the guest overwrites in scratch files in the VM's folder, and never accesses
+the backup directory. A checkpoint is defined in libvirt only for as long as a call needs it.
 """
 
 from __future__ import annotations
@@ -36,7 +36,10 @@ _QCOW2_V3 = b"QFI\xfb\0\0\0\3"  # earlier versions cannot keep bitmaps
 
 
 class Running:
-    """A VM that may run on this node. Except for ``abort``, the caller has its lock."""
+    """Exports the disks of a VM that runs on this node, for a backup or a clone.
+
+    The caller must hold the VM's lock, except for ``abort``.
+    """
 
     def __init__(self, here: NodeContext, vm: Vm) -> None:
         self._here, self._vm, self._name = here, vm, vm.name
@@ -44,22 +47,22 @@ class Running:
         self._bitmaps = bitmaps.Bitmaps(here.runner, here.uri, vm.name)
         self._freezer = freezes.Freezer(here.runner, here.uri, vm.name)
         self.scratch = Path(here.cluster.folder_of(vm), SCRATCH)
-        self._frozen = self.scratch / "frozen"  # exists while the guest may be
+        self._frozen = self.scratch / "frozen"  # exists while the guest may be frozen
 
     def is_active(self) -> bool:
-        """Return True if the VM runs here, be it paused."""
+        """Return True if the VM is running or paused on this node."""
         found = Libvirt(self._here.runner, self._here.uri).domains().get(self._name)
         return found is not None and found.active
 
     def xml(self) -> domain.Element:
-        """Return the domain as it runs."""
+        """Return the live domain XML."""
         return domain.parse(self._virsh("dumpxml", self._name))
 
     @contextmanager
     def exported(self, name: str = "", previous: Manifest | None = None) -> Iterator[Instant]:
-        """Yield the disks for the backup ``name``, with their changes since ``previous``.
+        """Export the disks over NBD for the backup ``name``, with their changes since ``previous``.
 
-        Without a name no bitmap begins, so the next backup is not affected.
+        Without a name, no dirty bitmap is created, so the next backup is not affected.
         """
         root, new, old = self.xml(), f"{bitmaps.PREFIX}{name}", previous.bitmap if previous else ""
         disks, socket = format_libvirt.disks(root), self._socket(root)
@@ -92,7 +95,7 @@ class Running:
             self.clean_up()
 
     def abort(self) -> None:
-        """End our export, if there is one; whoever reads it gets an error."""
+        """Abort kvmha's backup job on the VM, if there is one; its NBD clients get an error."""
         if self.is_exporting():
             with suppress(CommandFailed):  # somebody else may be faster
                 self._virsh("domjobabort", self._name)
@@ -111,7 +114,7 @@ class Running:
         files.remove_folder(self.scratch)
 
     def drop_bitmaps(self, keep: str) -> None:
-        """Remove our bitmaps but ``keep``. One that resists is tried again next time."""
+        """Remove kvmha's dirty bitmaps except ``keep``. A failed removal is retried next time."""
         history = store.history(self._here.cluster, self._vm)
         if others := [bitmap for bitmap in history.bitmaps if bitmap != keep]:
             root = self.xml()
@@ -122,7 +125,7 @@ class Running:
             store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=left))
 
     def _remember(self, bitmap: str) -> None:
-        """libvirt cannot list bitmaps, so each is noted before it is made."""
+        """Record ``bitmap`` in the history before it is created: libvirt cannot list bitmaps."""
         history = store.history(self._here.cluster, self._vm)
         noted = (*history.bitmaps, bitmap)
         store.write_history(self._here.cluster, self._vm, replace(history, bitmaps=noted))
@@ -150,7 +153,7 @@ class Running:
         return outcome
 
     def is_exporting(self) -> bool:
-        """Return True during our export. The backup job of another tool is not ours to end."""
+        """Return True if kvmha's backup job is active on the VM; another tool's does not count."""
         try:
             return f"/{_SOCKET}" in self._virsh("backup-dumpxml", self._name)
         except CommandFailed as error:

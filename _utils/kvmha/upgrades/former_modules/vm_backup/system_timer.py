@@ -1,4 +1,4 @@
-"""Runs the timer for backups for a unit of release 1.0 or 1.1."""
+"""Entry point of the backup timer for systemd units from release 1.0 or 1.1."""
 
 import runpy
 
