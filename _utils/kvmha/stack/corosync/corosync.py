@@ -45,13 +45,14 @@ _UPGRADE = (
     "cluster on all nodes and upgrade them all"
 )
 CONTINUE = "repeat salt-run kvmha.rotate_key with live=True"
-SWITCHING = "kvmha.switching"  # in corosync's map while it has not read its new key
+SWITCHING = "kvmha.switching"  # a cmap key, set until corosync has loaded the new authkey
 
 
 def export_conf(path: Path = CONF, text: str = "") -> dict[str, Any]:
-    """Return the pillar document that describes ``text``, or the ``corosync.conf`` at ``path``.
+    """Convert ``text``, or the ``corosync.conf`` at ``path``, to pillar data.
 
-    Raises KvmhaError when there is none, InvalidInput for lines that are invalid or have no key.
+    Raises KvmhaError if the file is missing or empty, and InvalidInput for lines that are invalid
+    or have no pillar key.
     """
     content = text.removeprefix(format_conf.BOM) if text else _conf(path, _read_unicode)
     if content is None:
@@ -86,7 +87,7 @@ def version(runner: Runner) -> int:
 
 
 def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> ClusterSpec:
-    """Return ``spec`` as this host's corosync takes it: the installed one, or its platform's.
+    """Adapt ``spec`` to the installed corosync version, or else to the distribution's version.
 
     Raises InvalidInput for settings that this version lacks.
     """
@@ -97,9 +98,9 @@ def fitted(runner: Runner, spec: ClusterSpec, grains: Mapping[str, Any]) -> Clus
 def plan_conf(
     runner: Runner, spec: ClusterSpec | ClusterPart, path: Path = CONF, *, live: bool = True
 ) -> Plan:
-    """Return the changes to ``corosync.conf``; starts a program only if there are any.
+    """Plan the changes to ``corosync.conf``. Runs commands only if there are changes.
 
-    A file that is not ``live`` is not the one that corosync runs with: nothing is disturbed.
+    ``live=False`` means that corosync does not use this file, so no change is disruptive.
     """
     return _observe_conf(runner, spec, path, live=live)[0]
 
@@ -112,12 +113,12 @@ def apply_conf(
     *,
     live: bool = True,
 ) -> Plan:
-    """Write ``corosync.conf`` and, if corosync runs and can take it over, reload it.
+    """Write ``corosync.conf``, and reload a running corosync if a reload applies the changes.
 
-    A change that needs the cluster stopped is only written: corosync keeps its running
-    settings. Raises CommandFailed when corosync refuses the new file or the reload, with the
-    old file in place, and StalePlan when the plan is not the one that was expected.
-    A file that is not ``live`` is written, and no program is asked.
+    A change that needs a cluster stop is only written: corosync keeps its running settings. Raises
+    CommandFailed if corosync rejects the new file or the reload, with the old file in place, and
+    StalePlan if the plan's digest is not ``expect``. With ``live=False``, the file is written and
+    no command is run.
     """
     plan, text, before = _observe_conf(runner, spec, path, live=live)
     plan.refuse_stale(expect)
@@ -138,9 +139,9 @@ def apply_conf(
 
 
 def write_and_reload(runner: Runner, text: str, before: str | None, path: Path = CONF) -> None:
-    """Write ``text``, and have corosync read it; put ``before`` back when it refuses."""
+    """Write ``text`` to ``path`` and reload corosync; restore ``before`` if the reload fails."""
     refuse_unsafe_reload(runner)
-    files.write(_unread(path), "")
+    files.write(_reload_marker(path), "")
     files.write(path, text)
     try:
         runner.run(RELOAD, hint="the previous file was restored; check the corosync log")
@@ -148,24 +149,24 @@ def write_and_reload(runner: Runner, text: str, before: str | None, path: Path =
         if before is not None:
             files.write(path, before)
         if before != text:
-            files.remove(_unread(path))
+            files.remove(_reload_marker(path))
         raise
-    files.remove(_unread(path))
+    files.remove(_reload_marker(path))
 
 
 def is_switching(runner: Runner) -> bool:
-    """Tell whether this node has a new key on its disk that corosync has not read."""
+    """Return True if this node has a new authkey on disk that corosync has not loaded yet."""
     return SWITCHING in format_cmap.values(_map(runner, SWITCHING))
 
 
 def refuse_unsafe_reload(runner: Runner) -> None:
-    """Raise Refused while some nodes may have the old key: every node takes part in a reload."""
+    """Raise Refused during an unfinished authkey rotation: a reload affects every node."""
     if is_switching(runner):
         raise Refused("a rotation of the corosync key was interrupted", hint=CONTINUE)
 
 
 def running(runner: Runner) -> format_conf.Section:
-    """Return the corosync.conf that corosync runs with; an empty one where it does not run."""
+    """Return corosync's running configuration from cmap; empty if corosync is not running."""
     return format_cmap.parse(_map(runner, *format_cmap.KEYS))
 
 
@@ -176,7 +177,7 @@ def _map(runner: Runner, *prefixes: str) -> str:
 
 
 def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None:
-    """Refuse to take a vote or a link away, even for a moment, that the cluster depends on now."""
+    """Refuse a qdevice or link change that could cost quorum or cut off a node, even briefly."""
     names = format_conf.node_names(files.read(path))
     staying = set(names.values()) - {c.hits[0] for c in changes if diff.is_departure(c)}
     now = quorum(runner, path) if any(map(diff.is_of_device, changes)) else None
@@ -192,8 +193,11 @@ def _refuse_risks(runner: Runner, changes: Sequence[Change], path: Path) -> None
             raise Refused(text, hint="repair link 0 first; see: corosync-cfgtool -s")
 
 
-def _as_running(runner: Runner, changes: tuple[Change, ...]) -> tuple[Change, ...]:
-    """Take the stop off values that were edited in the file alone: corosync has the right ones."""
+def _without_needless_stops(runner: Runner, changes: tuple[Change, ...]) -> tuple[Change, ...]:
+    """Lower a change's impact from cluster stop to reload if corosync already uses the new value.
+
+    This happens when a value was edited only in the file.
+    """
     stops = [change for change in changes if change.disruption is Disruption.CLUSTER_STOP]
     in_use = format_conf.flatten(running(runner)) if stops else {}
     return tuple(
@@ -206,15 +210,15 @@ def _as_running(runner: Runner, changes: tuple[Change, ...]) -> tuple[Change, ..
     )
 
 
-def _unread(path: Path) -> Path:
-    """Return the file that exists from writing ``path`` until corosync has read it again."""
+def _reload_marker(path: Path) -> Path:
+    """Return the marker file that exists between writing ``path`` and reloading corosync."""
     return path.with_name(f".{path.name}.reload")
 
 
 def _with_departures(runner: Runner, changes: tuple[Change, ...], path: Path) -> tuple[Change, ...]:
-    """Price the removal of a node that is down as a reload.
+    """Lower the impact of removing an offline node to a reload.
 
-    Not without quorum: a minority that drops the others from its list would get one.
+    Only with quorum: a minority that removed the other nodes from its nodelist would gain quorum.
     """
     leaving = [change for change in changes if diff.is_departure(change)]
     now = quorum(runner, path) if leaving else None
@@ -242,7 +246,7 @@ def _observe_conf(
     changes = diff.diff(old, new, running=False)
     if changes and old is not None and live and is_running(runner):
         changes = _with_departures(runner, diff.diff(old, new, running=True), path)
-        changes = _as_running(runner, changes)
+        changes = _without_needless_stops(runner, changes)
         _refuse_risks(runner, changes, path)
         worst = max(change.disruption for change in changes)
         if worst is Disruption.NONE:
@@ -256,7 +260,7 @@ def _observe_conf(
             notes.append("corosync-qdevice is restarted: its votes are missing for a few seconds")
     elif live and any(map(diff.leaves_2, changes)):
         changes, impact = diff.with_upgrade(changes), (_UPGRADE,)
-    elif live and _unread(path).exists() and is_running(runner):
+    elif live and _reload_marker(path).exists() and is_running(runner):
         why = "an earlier run wrote the file but did not reload it"
         changes = (Change(Action.RUN, "corosync:reload", None, why, Disruption.RELOAD),)
     if old is not None and spec.unmanaged == "report" and (left := desired.unmanaged(spec, old)):
@@ -268,7 +272,7 @@ def _observe_conf(
 
 
 def unmanaged(spec: ClusterSpec, path: Path = CONF) -> tuple[str, ...]:
-    """Return the addresses of settings that the pillar lacks, if it asks to report them."""
+    """List the corosync.conf settings that are not in the pillar, if ``unmanaged: report``."""
     text = _conf(path)
     if text is None or spec.unmanaged != "report":
         return ()
@@ -285,16 +289,16 @@ def misplaced_keys(path: Path = CONF) -> list[str]:
 
 
 def _self_fencing() -> int:
-    """Return the seconds after which this node resets itself without quorum; 0 if it does not."""
+    """Return diskless SBD's active watchdog timeout in seconds; 0 without diskless SBD."""
     running = started_with.variables()
     seconds = running.get("SBD_WATCHDOG_TIMEOUT", "")
     return int(seconds) if seconds.isdigit() and not running.get("SBD_DEVICE") else 0
 
 
 def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.read) -> str | None:
-    """Return the text of a corosync.conf that somebody named, or None when there is none.
+    """Read the corosync.conf at ``path``; return None if the file does not exist.
 
-    Lines are quoted in errors and notes, which go to the master: not those of any other file.
+    Refuses other kinds of files, because errors and notes quote lines and are sent to the master.
     """
     try:
         text = read(path, limits.COROSYNC_CONF)
@@ -311,10 +315,11 @@ def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.r
 
 
 def accepts(runner: Runner, text: str) -> None:
-    """Raise CommandFailed, with corosync's message, when it would not start with ``text``.
+    """Check ``text`` with ``corosync -t``; raise CommandFailed if corosync rejects it.
 
-    The key is checked apart, since it may come later: a made-up one stands in for it. So does a
-    folder for those of state and logs, which some packages leave to systemd to make at the start.
+    The check uses a dummy authkey, since the real one is checked separately and may be installed
+    later. A temporary directory replaces missing state and log directories, which some packages
+    leave to systemd to create at the start.
     """
     document, is_old = format_conf.parse(text), version(runner) == 2
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
@@ -361,7 +366,7 @@ def quorum(runner: Runner, path: Path = CONF) -> format_tools.Quorum | None:
 
 
 def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
-    """Return this node's view of quorum, members and links; two programs at most.
+    """Return this node's view of quorum, members and links. Runs at most two commands.
 
     Keys: running, quorate, votes, expected_votes, members (names, ids where there are none),
     links ({number: {node id: state}}) and conf_sha256 (equal on all nodes of a cluster).
@@ -391,5 +396,5 @@ def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
 
 
 def cancel_wait_for_all(runner: Runner) -> None:
-    """Let corosync grant quorum, until it restarts. Pacemaker then fences the absent nodes."""
+    """Cancel ``wait_for_all`` until corosync restarts. Pacemaker then fences the absent nodes."""
     runner.run(["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"])

@@ -1,4 +1,4 @@
-"""The ``corosync.conf`` that a pillar document wants."""
+"""Builds the desired ``corosync.conf`` from the pillar."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from kvmha.stack.corosync import format_conf
 from kvmha.stack.corosync.format_conf import Entry, Section
 from kvmha.stack.corosync.keys import Option, lists, options, scalar, written
 
-# What the corosync.conf of a distribution's package sets. Nobody chose it, so it is not reported.
+# The settings in the distributions' default corosync.conf. They are not reported as unmanaged.
 _PACKAGED = {
     "system.allow_knet_handle_fallback": ("yes",),
     "logging.fileline": ("off",),
@@ -32,13 +32,12 @@ _PACKAGED = {
 
 
 def build(spec: ClusterSpec | ClusterPart, observed: Section | None = None) -> Section:
-    """Return ``observed`` with what ``spec`` decides set; None starts from nothing.
+    """Return the desired corosync.conf: ``observed`` (if any) with the pillar's settings applied.
 
-    What the pillar names under ``corosync`` is set. For a ClusterSpec these are decided too:
-    totem's version and name, transport, token, consensus and crypto, the nodelist, quorum's
-    provider and ``two_node``, with SBD the timeouts of a qdevice, and that logs go to syslog
-    unless the document says where.
-    Everything else is kept, unless ``unmanaged`` is ``remove``.
+    All values under the pillar key ``corosync`` are set. A ClusterSpec also sets totem's version,
+    cluster name, transport, token, consensus and crypto, the nodelist, the quorum provider,
+    ``two_node``, a qdevice's timeouts (with SBD), and logging to syslog unless configured
+    otherwise. Other settings are kept, unless ``unmanaged`` is ``remove``.
     """
     builder = _build(spec, observed)
     if spec.unmanaged == "remove":
@@ -47,10 +46,11 @@ def build(spec: ClusterSpec | ClusterPart, observed: Section | None = None) -> S
 
 
 def hold_sync_timeout(old: Section, new: Section, watchdog: int) -> tuple[str, ...]:
-    """Keep a qdevice's ``sync_timeout`` while the ``watchdog`` in use, in seconds, is too short.
+    """Keep the old qdevice ``sync_timeout`` in ``new`` while the active watchdog is too short.
 
-    Without disks SBD resets a node that is without quorum for longer than its watchdog takes, and
-    corosync may wait ``sync_timeout`` for the qdevice. Changes ``new``; returns notes.
+    ``watchdog`` is SBD's watchdog timeout in seconds. Diskless SBD resets a node that is without
+    quorum for that long, and corosync may wait ``sync_timeout`` for the qdevice. Modifies ``new``,
+    and returns notes for the plan.
     """
     devices = [
         document.section("quorum").section("device") for document in map(copy.deepcopy, (old, new))
@@ -69,7 +69,7 @@ def hold_sync_timeout(old: Section, new: Section, watchdog: int) -> tuple[str, .
 
 
 def unmanaged(spec: ClusterSpec | ClusterPart, observed: Section) -> tuple[str, ...]:
-    """Return the addresses of what is in ``observed``, but neither in the pillar nor packaged."""
+    """List the settings in ``observed`` that come from neither the pillar nor package defaults."""
     builder = _build(spec, observed)
     entries = format_conf.walk(builder.document, {})
     foreign = (
@@ -83,7 +83,7 @@ def unmanaged(spec: ClusterSpec | ClusterPart, observed: Section) -> tuple[str, 
 def _build(spec: ClusterSpec | ClusterPart, observed: Section | None) -> _Builder:
     builder = _Builder(copy.deepcopy(observed) if observed else Section())
     if isinstance(spec, ClusterSpec):
-        _decide(builder, spec)
+        _set_cluster_settings(builder, spec)
         if observed and "corosync" in spec.as_found:
             _keep_spelling(builder, spec, copy.deepcopy(observed))
     else:
@@ -92,27 +92,27 @@ def _build(spec: ClusterSpec | ClusterPart, observed: Section | None) -> _Builde
 
 
 class _Builder:
-    """Sets values in a document and remembers which: the others are not ours."""
+    """Edits a parsed corosync.conf, and tracks which entries kvmha manages."""
 
     def __init__(self, document: Section) -> None:
         self.document = document
         self._owned: set[int] = set()
 
     def owns(self, entry: Entry) -> bool:
-        """Tell whether the pillar decides ``entry``."""
+        """Return True if kvmha manages ``entry``."""
         return id(entry) in self._owned
 
     def own(self, section: Section, *keys: str) -> None:
-        """Take over ``keys`` of ``section`` as they stand."""
+        """Mark ``keys`` of ``section`` as managed, without changing their values."""
         entries = (item for item in section.items if isinstance(item, Entry) and item.key in keys)
         self._owned.update(id(entry) for entry in entries)
 
     def set(self, path: str, value: str | None) -> None:
-        """Make the value at ``path`` of the document say ``value``; None removes it."""
+        """Set the key at ``path`` to ``value``; None removes the key."""
         self._put(self.document, path, value, lists(Corosync))
 
     def keep(self, path: str, default: str) -> None:
-        """Take over the value at ``path`` as it stands, or ``default`` when there is none."""
+        """Mark the key at ``path`` as managed; set it to ``default`` only if it is missing."""
         values = [
             entry.value
             for at, _, entry in format_conf.entries(self.document, lists(Corosync))
@@ -121,7 +121,7 @@ class _Builder:
         self.set(path, values[-1] if values else default)
 
     def fill(self, section: Section, settings: Any) -> None:
-        """Set in ``section`` what ``settings``, a scope of the vocabulary, says."""
+        """Write the values of ``settings``, a dataclass of pillar keys, into ``section``."""
         scope: type = type(settings)
         for option in options(scope):
             value = option.value(settings)
@@ -134,7 +134,7 @@ class _Builder:
                 self._put(section, option.path, written(option, value), lists(scope))
 
     def prune(self, section: Section) -> None:
-        """Take out what is not ours, and the sections that this leaves without anything."""
+        """Remove the unmanaged entries below ``section``, and any sections left empty."""
         for item in section.items:
             if isinstance(item, Section):
                 self.prune(item)
@@ -151,13 +151,13 @@ class _Builder:
             self._owned.add(id(entry))
 
     def _fill_each(self, section: Section, option: Option, items: Sequence[Any]) -> None:
-        """Fill the section of each item: the one that stands for it already, or a new one."""
+        """Write each item into its matching repeated section, or append a new section."""
         left = format_conf.at(section, option.path)
         *parents, name = option.path.split(".")
         for item in items:
             desired = Section(name)
             self.fill(desired, item)
-            mate = _find_mate(left, desired, option.path)
+            mate = _matching_section(left, desired, option.path)
             if mate is None:
                 home = section
                 for step in parents:
@@ -169,9 +169,9 @@ class _Builder:
 
 
 def _unnumbered(builder: _Builder, section: Section, item: Any) -> Any:
-    """Return ``item`` without the number of a link that ``section`` has already.
+    """Return ``item`` without its link number, so that ``section`` keeps its own notation.
 
-    It may have it as ``ringnumber`` or, for link 0, in not naming one.
+    An existing section may use ``ringnumber`` or, for link 0, omit the number.
     """
     if not isinstance(item, LinkInterface):
         return item
@@ -179,7 +179,7 @@ def _unnumbered(builder: _Builder, section: Section, item: Any) -> Any:
     return dataclasses.replace(item, linknumber=None, ringnumber=None)
 
 
-def _find_mate(candidates: list[Section], desired: Section, path: str) -> Section | None:
+def _matching_section(candidates: list[Section], desired: Section, path: str) -> Section | None:
     if path == "nodelist.node":
         return format_conf.same_node(candidates, desired)
     if path == "member":
@@ -191,10 +191,10 @@ def _find_mate(candidates: list[Section], desired: Section, path: str) -> Sectio
     return next(mates, None)
 
 
-# --- what a whole cluster decides ----------------------------------------------------------------
+# --- settings derived from the whole cluster -----------------------------------------------------
 
 
-def _decide(builder: _Builder, spec: ClusterSpec) -> None:
+def _set_cluster_settings(builder: _Builder, spec: ClusterSpec) -> None:
     corosync = spec.corosync
     transport = "knet" if corosync.knet else corosync.transport
     builder.set("totem.version", "2")
@@ -205,7 +205,7 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
             quorum.drop(device)
     settings: Any = dataclasses.replace(corosync, nodelist=(), transport=transport)
     if not (corosync.knet or corosync.encrypts or corosync.totem.secauth):
-        # corosync 3 encrypts over knet only; corosync 2 is told by secauth.
+        # corosync 3 encrypts over knet only; corosync 2 uses secauth.
         settings = dataclasses.replace(settings, crypto_cipher=None, crypto_hash=None)
         secauth = () if corosync.totem.secauth is not None else ("totem.secauth",)
         for path in ("totem.crypto_cipher", "totem.crypto_hash", *secauth):
@@ -216,7 +216,7 @@ def _decide(builder: _Builder, spec: ClusterSpec) -> None:
     if not corosync.knet and len(spec.nodes[0].links) > 1 and corosync.totem.rrp_mode is None:
         builder.set("totem.rrp_mode", _ring_mode(builder.document))
     if not corosync.knet and corosync.totem.ip_version is None:
-        _decide_family(builder, spec.nodes[0].links[0])
+        _set_ip_version(builder, spec.nodes[0].links[0])
     _extend_nodes(builder, corosync.nodelist)
     if corosync.quorum.provider is None:
         builder.set("quorum.provider", "corosync_votequorum")
@@ -242,9 +242,9 @@ def _fit_device(builder: _Builder, spec: ClusterSpec) -> None:
 
 
 def implied(document: Section, *, is_old: bool) -> dict[str, str]:
-    """Return what corosync 3.1, or the old 2, takes for the keys of ``totem`` that kvmha writes.
+    """Return corosync's defaults for the ``totem`` keys that kvmha writes.
 
-    Source: corosync.conf(5) of both.
+    ``is_old`` selects corosync 2 instead of 3.1. Source: corosync.conf(5) of both.
     """
     encrypts = (document.section("totem").get("secauth") or ("on" if is_old else "off")) == "on"
     return {
@@ -256,7 +256,7 @@ def implied(document: Section, *, is_old: bool) -> dict[str, str]:
 
 
 def _keep_spelling(builder: _Builder, spec: ClusterSpec, observed: Section) -> None:
-    """Undo what only spells out what ``observed`` means already: defaults, names and addresses."""
+    """Revert edits that only spell out defaults, node names or addresses of ``observed``."""
     was, now = format_conf.flatten(observed), format_conf.flatten(builder.document)
     defaults = implied(observed, is_old=not spec.corosync.knet)
     silent = {f"totem.{key}": value for key, value in defaults.items()}
@@ -274,15 +274,15 @@ def _keep_spelling(builder: _Builder, spec: ClusterSpec, observed: Section) -> N
 
 
 def _ring_mode(document: Section) -> str:
-    """Return how corosync 2 uses two rings: as it does, for without a mode it does not start."""
+    """Return the current ``rrp_mode``, or passive: corosync 2 requires one for two rings."""
     modes = [totem.get("rrp_mode") for totem in document.sections("totem")]
     return "active" if "active" in modes else "passive"
 
 
-def _decide_family(builder: _Builder, address: str) -> None:
-    """Name the family of the links where corosync 2, or multicast, would find no address.
+def _set_ip_version(builder: _Builder, address: str) -> None:
+    """Set ``totem.ip_version`` to match ``address``, for corosync 2 or multicast.
 
-    Without a word they take IPv4 alone (totem_config_get_ip_version in totemconfig.c).
+    Without that key they use only IPv4 (totem_config_get_ip_version in totemconfig.c).
     """
     families = [totem.get("ip_version") for totem in builder.document.sections("totem")]
     if ":" in address:
@@ -292,9 +292,9 @@ def _decide_family(builder: _Builder, address: str) -> None:
 
 
 def _has_two_votes(document: Section, spec: ClusterSpec) -> bool:
-    """Tell whether ``two_node`` fits: two votes, no qdevice (votequorum(5)).
+    """Return True if ``two_node`` applies: two votes and no qdevice (votequorum(5)).
 
-    It implies wait_for_all. A qdevice of the document counts, if it stays.
+    ``two_node`` implies wait_for_all. A qdevice in the existing file counts, unless it is removed.
     """
     device = spec.corosync.quorum.device.model
     if not device and spec.unmanaged != "remove":
@@ -305,7 +305,7 @@ def _has_two_votes(document: Section, spec: ClusterSpec) -> bool:
 
 
 def _nodelist(builder: _Builder, nodes: Sequence[Node]) -> None:
-    """Make the nodelist that of ``nodes``, in their order; what else a node says stays."""
+    """Rebuild the nodelist from ``nodes``, in their order; keep each node's other settings."""
     document = builder.document
     left = format_conf.nodes(document)
     nodelist = document.section("nodelist")
@@ -323,7 +323,7 @@ def _nodelist(builder: _Builder, nodes: Sequence[Node]) -> None:
 
 
 def _extend_nodes(builder: _Builder, extras: Sequence[RingNode]) -> None:
-    """Add to the nodes what ``corosync.nodelist`` says beside their names."""
+    """Add the per-node settings of the pillar's ``corosync.nodelist`` to the node sections."""
     for extra in extras:
         for section in format_conf.nodes(builder.document):
             if section.get("name") == extra.name:

@@ -1,4 +1,4 @@
-"""``corosync.conf``: parse, render, and an address for every value.
+"""Parses, edits and renders ``corosync.conf``, and gives every value a dotted address.
 
 Source: corosync.conf(5) and coroparse.c of corosync 3.1.
 """
@@ -16,7 +16,7 @@ from kvmha.core.values import canonical
 BOM = "\ufeff"
 FILE = "corosync.conf"
 
-# Sections that can be repeated, and the keys of which the first that is said tells them apart.
+# Sections that can be repeated, and their identifying keys: the first key that is set counts.
 REPEATED = {
     "nodelist.node": ("name", "nodeid", "ring0_addr"),
     "totem.interface": ("linknumber", "ringnumber"),
@@ -27,7 +27,7 @@ REPEATED = {
     "uidgid": ("uid", "gid"),
     "service": ("name",),
 }
-# Of these, sections with one identity are one section to corosync.
+# corosync merges repeated sections of these kinds if they have the same identity.
 _MERGED = frozenset({"totem.interface", "logging.logger_subsys"})
 
 
@@ -72,12 +72,12 @@ class Section:
         put(self, key, value, ())
 
     def drop(self, item: Entry | Section) -> None:
-        """Take out ``item`` itself, not one that equals it."""
+        """Remove ``item``, compared by identity and not by equality."""
         self.items = [other for other in self.items if other is not item]
 
 
 def parse(text: str) -> Section:
-    """Return the document in ``text``; unknown sections and keys are kept as they are.
+    """Parse the text of a corosync.conf; unknown sections and keys are kept as they are.
 
     Raises InvalidInput with every line that corosync 3 would refuse, and those that are
     not UTF-8 (``surrogateescape``d in ``text``) outside of comments.
@@ -93,7 +93,7 @@ def parse(text: str) -> Section:
             continue
         if line.startswith("#"):
             open_sections[-1].items.append(Entry("#", line[1:].strip(), number))
-        elif reason := _refused(line, len(open_sections)):
+        elif reason := _syntax_error(line, len(open_sections)):
             hint = "replace all no-break spaces (U+00A0) in the file" if "\xa0" in line else ""
             problems.append(Problem(f"{FILE}:{number}", reason, hint))
         elif "{" in line:
@@ -114,7 +114,7 @@ def parse(text: str) -> Section:
 
 
 def refuse_encoding(text: str, name: str) -> None:
-    """Raise InvalidInput for UTF-16 and for a byte order mark: corosync starts with neither."""
+    """Raise InvalidInput for UTF-16, UTF-32 or a byte order mark, which corosync cannot read."""
     if "\0" in text[:4]:
         message = "is encoded in UTF-16 or UTF-32"
         raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8")])
@@ -123,8 +123,8 @@ def refuse_encoding(text: str, name: str) -> None:
         raise InvalidInput(name, [Problem(f"{name}:1", message, "save it as UTF-8 without BOM")])
 
 
-def _refused(line: str, depth: int) -> str:
-    """Return why corosync cannot read ``line``, or nothing. Order as in coroparse.c."""
+def _syntax_error(line: str, depth: int) -> str:
+    """Return the syntax error in ``line``, or "". The checks are in the order of coroparse.c."""
     if odd := re.search(r"[\0\ud800-\udfff]", line):
         return "contains a NUL byte" if odd[0] == "\0" else "is not valid UTF-8"
     if "{" in line:
@@ -158,15 +158,15 @@ def _lines(section: Section, depth: int) -> Iterator[str]:
 
 
 def flatten(document: Section, labels: Mapping[int, str] | None = None) -> dict[str, str]:
-    """Return every value under its address, such as ``nodelist.node[ha-host1].ring0_addr``.
+    """Map each setting's address, such as ``nodelist.node[ha-host1].ring0_addr``, to its value.
 
-    ``labels`` gives sections, by their ``id()``, another label than their own.
+    ``labels`` overrides the label in brackets for some sections, keyed by their ``id()``.
     """
     return {address: entry.value for address, entry in walk(document, labels or {})}
 
 
 def walk(document: Section, labels: Mapping[int, str]) -> Iterator[tuple[str, Entry]]:
-    """Yield every value, comments apart, with its address; see ``flatten``."""
+    """Yield the address and entry of every setting, skipping comments; see ``flatten``."""
     yield from _walk(document, labels, "", "", {})
 
 
@@ -191,7 +191,7 @@ def _walk(
 
 
 def identity(path: str, section: Section) -> str:
-    """Return the value that distinguishes a section at ``path`` from its namesakes, if any.
+    """Return the value that identifies a repeatable section, such as a node's name, or "".
 
     An interface without a number is that of link 0.
     """
@@ -202,9 +202,9 @@ def identity(path: str, section: Section) -> str:
 def entries(
     scope: Section, repeated: Collection[str], prefix: str = ""
 ) -> Iterator[tuple[str, Section, Entry]]:
-    """Yield path, section and entry of every value of ``scope``, comments apart.
+    """Yield the dotted path, section and entry of every setting in ``scope``, skipping comments.
 
-    The sections at the paths ``repeated`` are scopes of their own and left out.
+    Sections whose path is in ``repeated`` are skipped: each is a separate scope.
     """
     for item in scope.items:
         if isinstance(item, Section):
@@ -217,7 +217,7 @@ def entries(
 def put(scope: Section, path: str, value: str | None, repeated: Collection[str]) -> Entry | None:
     """Set the key at ``path`` to ``value`` without moving it; None removes it.
 
-    Of several the last counts, as in corosync; the others go.
+    If the key occurs several times, the last counts, as in corosync, and the others are removed.
     """
     matches = [(home, entry) for at, home, entry in entries(scope, repeated) if at == path]
     for home, entry in matches if value is None else matches[:-1]:
@@ -254,8 +254,8 @@ def nodes(document: Section) -> list[Section]:
 def same_node(candidates: list[Section], desired: Section) -> Section | None:
     """Return the section among ``candidates`` that describes the node ``desired``, or None.
 
-    A node keeps its identity under a new name, id or address, as long as one of them stays;
-    one that has none of them is the next one without.
+    Nodes match if their name, id or first address is equal. A node with none of these keys matches
+    the first candidate that has none either.
     """
     keys = REPEATED["nodelist.node"]
     for key in keys:

@@ -1,9 +1,9 @@
-"""The table between the pillar's words and corosync.conf: used to build, to export, to check.
+"""Maps pillar keys to corosync.conf options, for building, exporting and validating the file.
 
-A *scope* is the whole file or one of its repeated sections. Within a scope every value has a
-path, which is also its name in corosync's cmap: ``totem.token``, ``quorum.device.net.host``.
-A field stands at its ``key``, or its own name, below that of the object that holds it. A
-free mapping stands at ``prefix*``: its keys go where the star is.
+A *scope* is the whole file or one of its repeated sections. Within a scope every value has a path,
+which is also its name in corosync's cmap: ``totem.token``, ``quorum.device.net.host``. A field's
+path is its parent's path plus its ``key``, or else its name. A *free mapping* is a pillar mapping
+with arbitrary keys. Its path is ``prefix*``, and each key replaces the star.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from kvmha.model.schema.fields import Meta, class_of
 
 # corosync counts these in seconds, all other durations in milliseconds.
 _SECONDS = frozenset({"totem.knet_pmtud_interval", "resources.watchdog_timeout"})
-# Which words corosync and corosync-qdevice compare a value with.
+# The booleans that corosync and corosync-qdevice expect as 1/0 or on/off instead of yes/no.
 _ONE_ZERO = frozenset(
     f"quorum.{key}"
     for key in (
@@ -45,35 +45,35 @@ _ON_OFF = frozenset(
 
 @immutable
 class Option:
-    """A field of a scope: its place in the pillar, its path in the file, its Meta."""
+    """A corosync option: its pillar key (``place``), its path in the file, and its schema."""
 
     place: tuple[str, ...]
     path: str
     meta: Meta
 
     def value(self, scope: Any) -> Any:
-        """Return what ``scope`` says here."""
+        """Return this option's value in ``scope``, a dataclass of pillar settings."""
         return functools.reduce(getattr, self.place, scope)
 
     @property
     def free(self) -> bool:
-        """Whether this is a free mapping."""
+        """Whether this option is a mapping with arbitrary keys."""
         return self.meta.kind == "scalars"
 
     @property
     def prefix(self) -> str:
-        """What stands before the keys of a free mapping."""
+        """The path prefix for the keys of a mapping with arbitrary keys."""
         return self.path.removesuffix("*")
 
 
 @functools.cache
 def options(scope: type) -> tuple[Option, ...]:
-    """Return every word of ``scope``, a dataclass, without those of its repeated sections."""
+    """Return the options of the dataclass ``scope``, without entering repeated sections."""
     return tuple(_walk_options(scope, (), ""))
 
 
 def every_option(scope: type = CorosyncPart, prefix: str = "") -> Iterator[tuple[str, Meta]]:
-    """Yield path and Meta of every word below ``scope``, those of repeated sections among them."""
+    """Yield the path and schema of every option below ``scope``, also in repeated sections."""
     for option in options(scope):
         path, section = f"{prefix}{option.path}", class_of(option.meta)
         if section:
@@ -100,31 +100,31 @@ def _walk_options(scope: type, place: tuple[str, ...], prefix: str) -> Iterator[
 
 
 def written(option: Option, value: Any) -> str:
-    """Return ``value``, as the spec keeps it, in the words of corosync.conf."""
+    """Format the pillar ``value`` of ``option`` for corosync.conf."""
     if option.meta.kind == "duration":
         return str(value // _unit(option))
     if option.meta.kind == "boolean":
-        return _styles(option.path)[0 if value else 1]
+        return _boolean_spellings(option.path)[0 if value else 1]
     return scalar(value)
 
 
 def scalar(value: str | int | bool) -> str:
-    """Return a value of a free mapping as corosync.conf has it."""
+    """Format an untyped pillar value for corosync.conf; booleans become yes or no."""
     return ("yes" if value else "no") if isinstance(value, bool) else str(value)
 
 
 def pillar_value(option: Option, text: str) -> Any:
-    """Return what the pillar says for ``text``; None when only a free mapping can say it.
+    """Convert the corosync.conf value ``text`` to the pillar value of ``option``.
 
-    That is so for what is not of the word's kind, and for what would come back in another
-    spelling.
+    Returns None if ``text`` has the wrong type, or would be written back in another spelling. Only
+    a mapping with arbitrary keys can hold such a value.
     """
     value: Any = text
     is_number = text.isdecimal() and len(text) <= 20  # corosync's have at most 64 bits
     if option.meta.kind == "duration" and is_number:
         value = values.duration(values.span(int(text), _unit(option)))
     elif option.meta.kind == "boolean":
-        value = dict(zip(_styles(option.path), (True, False), strict=True)).get(text)
+        value = dict(zip(_boolean_spellings(option.path), (True, False), strict=True)).get(text)
     elif option.meta.kind == "integer" and is_number:
         value = int(text)
     try:
@@ -134,7 +134,7 @@ def pillar_value(option: Option, text: str) -> Any:
 
 
 def unwritable(scope: Any, place: str = "corosync") -> Iterator[Problem]:
-    """Yield what ``scope``, at ``place`` of the pillar, says and corosync.conf cannot hold."""
+    """Yield a problem for each pillar key or value in ``scope`` that corosync.conf cannot hold."""
     cls: type = type(scope)
     for option in options(cls):
         value, where = option.value(scope), ".".join((place, *option.place))
@@ -174,7 +174,7 @@ def _bad_value(text: str) -> tuple[str, str, str] | None:
 
 
 def repeats(scope: Any, place: str = "corosync") -> Iterator[Problem]:
-    """Yield the keys of free mappings in ``scope`` that have a word of their own."""
+    """Yield a problem for each free-form option in ``scope`` that has a dedicated pillar key."""
     cls: type = type(scope)
     known = {option.path: option for option in options(cls) if not option.free}
     for option in options(cls):
@@ -192,7 +192,7 @@ def _unit(option: Option) -> timedelta:
     return values.SECOND if option.path in _SECONDS else values.MILLISECOND
 
 
-def _styles(path: str) -> tuple[str, str]:
+def _boolean_spellings(path: str) -> tuple[str, str]:
     if path in _ONE_ZERO:
         return "1", "0"
     return ("on", "off") if path in _ON_OFF else ("yes", "no")

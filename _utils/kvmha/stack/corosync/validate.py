@@ -1,4 +1,4 @@
-"""Rules for the cluster's name, its nodes, and how they talk."""
+"""Validation rules for the cluster name, the nodes, and corosync's links and settings."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The file in a VM's folder that records which of its disks kvmha has filled."""
+"""The file in a VM's directory that records which of its disks kvmha has initialized."""
 
 from __future__ import annotations
 
@@ -12,10 +12,11 @@ RECORD = "disks.json"
 
 @immutable
 class Written:
-    """``disks.json``: how far each volume or device was written, by its place.
+    """The contents of ``disks.json``: kvmha's progress in initializing a VM's disks.
 
-    ``disks`` also has the format of each qcow2 file that was made, by its path.
-    ``seed`` is the digest of the seed's files, ``install`` the state of the installer.
+    ``disks`` has the write progress of each volume or device, and the format of each qcow2 file
+    that was created, by its path. ``seed`` is the digest of the seed's files, ``install`` the state
+    of the installer.
     """
 
     disks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)

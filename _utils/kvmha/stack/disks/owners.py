@@ -1,7 +1,7 @@
-"""Whose a disk is, as only a host can tell: one device or file has many names.
+"""Detects disks that are used twice under different names, which only a host can resolve.
 
-``/dev/sdc``, ``/dev/mapper/mpathb`` and a name in ``/dev/disk/by-path`` may be one LUN; a
-partition, a volume of LVM and a loop device stand on another device; links lead to one file.
+``/dev/sdc``, ``/dev/mapper/mpathb`` and a name in ``/dev/disk/by-path`` may be one LUN. A
+partition, a logical volume and a loop device are backed by another device. Links share one file.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ Keys = frozenset[str]
 
 
 def conflicts(spec: ClusterSpec, vm: Vm) -> list[str]:
-    """Return which disks of ``vm`` are, on this host, those of the cluster or of another VM.
+    """Describe each disk of ``vm`` that this host, the cluster or another VM already uses.
 
-    What is not there on this host is not judged. Starts no program.
+    Disks that do not exist on this host are not checked. Runs no command.
     """
     disks, problems = _disks(spec), []
     for source in disks.of_vm.get(vm.name, ()):
-        # A map above that nobody has mounted may be the guest's own volume group, seen from here.
+        # An unmounted device-mapper holder may be the guest's own volume group, seen from here.
         used = "" if source.shared else blockdev.in_use(source.path, held=False)
         if used:
             problems.append(f"{vm.name} would use {source.path}, which is {used} on this host")
@@ -46,7 +46,7 @@ def conflicts(spec: ClusterSpec, vm: Vm) -> list[str]:
 
 
 def refuse(spec: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused when a disk of ``vm`` is not its own on this host."""
+    """Raise Refused if this host, the cluster or another VM already uses a disk of ``vm``."""
     problems = conflicts(spec, vm)
     if problems:
         hint = f"specify another disk; {SHARE} domain.devices.disks of each VM"
@@ -62,9 +62,9 @@ def overlap(spec: ClusterSpec, one: str, other: str) -> bool:
 
 
 def refuse_doubled(spec: HasStorage, *devices: str) -> None:
-    """Raise Refused when the cluster has one of ``devices`` for something else, by another name.
+    """Raise Refused if the pillar also uses one of ``devices`` under another name.
 
-    Nobody can consent to that: one use would destroy the other at each run.
+    No consent overrides this: one use would destroy the other's data at each run.
     """
     listed = list(claimed(spec)) if isinstance(spec, ClusterSpec) else []
     for device in devices:
@@ -78,10 +78,10 @@ def refuse_doubled(spec: HasStorage, *devices: str) -> None:
 
 
 def given_up(spec: ClusterSpec) -> Iterator[str]:
-    """Yield why disks that are about to be overwritten must not be: this host uses them.
+    """Yield a problem for each disk in ``consent.overwrite`` that this host is using.
 
-    The run that overwrites a disk sees its own node alone. A line of ``consent.overwrite`` that was
-    forgotten in the pillar counts for nothing here, as its stamp is that of the former content.
+    The node that overwrites a disk cannot see its use on other nodes. An outdated entry in the
+    pillar is ignored, since its stamp (a checksum of the disk) matches only the former content.
     """
     for entry in spec.consent.overwrite:
         device, *stamps = entry.split()
@@ -104,7 +104,7 @@ class _Use(NamedTuple):
 
 
 class _Disks:
-    """All disks of the pillar that this host has, by what they are and by what they stand on."""
+    """An index of the pillar's disks on this host, by identity and by underlying device."""
 
     def __init__(self, spec: ClusterSpec) -> None:
         self.of_vm: dict[str, list[Source]] = defaultdict(list)
@@ -124,7 +124,7 @@ class _Disks:
                 self._above[key, item.shared].append(item)
 
     def rival(self, source: Source) -> _Use | None:
-        """Return the first other use of the disk ``source``, or of what is above or below it."""
+        """Return the first other use of the disk ``source`` or of a device stacked with it."""
         keys = self._keys(source.path)
         around = keys | _below(source.path, whole=True)
         kinds = (False,) if source.shared else (False, True)  # all VMs may have one CD
@@ -139,7 +139,7 @@ def _disks(spec: ClusterSpec) -> _Disks:
 
 
 def _keys(path: str) -> Keys:
-    """Return what tells the device or file at ``path`` from others; nothing where there is none."""
+    """Return the unique identifiers of the device or file at ``path``; empty if it is missing."""
     device = identity.number(path)
     if device:
         return frozenset({device, identity.identity(path)} - {""})
@@ -151,9 +151,9 @@ def _keys(path: str) -> Keys:
 
 
 def _below(path: str, *, whole: bool = False) -> Keys:
-    """Return the keys of all that the device at ``path`` stands on.
+    """Return the identifiers of all devices and files that back the device at ``path``.
 
-    ``whole`` leaves out what it has only a part of by LVM, which keeps the parts apart.
+    ``whole`` stops at logical volumes, since LVM keeps the volumes on one disk from overlapping.
     """
     device = identity.number(path)
     return frozenset(_stack(device, whole=whole)) if device else frozenset()

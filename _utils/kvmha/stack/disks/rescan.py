@@ -1,4 +1,4 @@
-"""Letting this node see that a LUN has grown: the kernel and multipath keep the size they read."""
+"""Rescans enlarged LUNs on this node, since the kernel and multipath cache the old size."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _CHECK_PATHS = "check that all paths are up: multipath -ll"
 
 
 def plan(spec: ClusterSpec) -> Plan:
-    """Return the disks that are smaller here than the array, or for a VM the pillar, says."""
+    """Plan to rescan each disk that appears smaller than on the array or in a VM's pillar entry."""
     changes = (
         Change(
             Action.RUN,
@@ -33,7 +33,7 @@ def plan(spec: ClusterSpec) -> Plan:
 
 
 def apply(runner: Runner, spec: ClusterSpec) -> None:
-    """Read their sizes again; raise KvmhaError for one that has not grown."""
+    """Rescan the disks that appear too small; raise KvmhaError if one is still too small."""
     for path, wanted in _too_small(spec).items():
         for trigger in _triggers(path):
             files.set_value(trigger, "1")
@@ -48,14 +48,14 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def foreseen_size(path: str) -> int:
-    """Return the bytes of a disk after ``apply``. multipathd resizes a map only with all paths."""
-    offered = _offered(path) if all(map(_is_usable, _paths(path))) else 0
+    """Return a disk's size in bytes after a rescan. multipathd resizes only with all paths up."""
+    offered = _size_on_array(path) if all(map(_is_usable, _paths(path))) else 0
     return max(_size(_folder(path)), offered)
 
 
 def obstacle(path: str) -> str:
     """Return why an enlarged disk cannot be rescanned now, or nothing."""
-    if _offered(path) <= foreseen_size(path):
+    if _size_on_array(path) <= foreseen_size(path):
         return ""
     return f"{path} was enlarged, but a path to it is down (hint: {_CHECK_PATHS})"
 
@@ -67,8 +67,8 @@ def _too_small(spec: ClusterSpec) -> dict[str, int]:
 
 
 @cached_query
-def _offered(path: str) -> int:
-    """Return the bytes of a LUN on its array; 0 if unknown. Only SCSI keeps an old size."""
+def _size_on_array(path: str) -> int:
+    """Return a LUN's size in bytes on the array; 0 if unknown. Only SCSI caches an old size."""
     for device in filter(_is_usable, _paths(path)):
         if not (device / "device/rescan").exists():
             return _size(device)
@@ -95,7 +95,7 @@ def _is_usable(device: Path) -> bool:
 
 
 def _size(device: Path) -> int:
-    """Return 0 for a disk that is missing."""
+    """Return the kernel's size of ``device`` in bytes; 0 if the disk is missing."""
     return int(_value(device / "size") or 0) * values.SECTOR
 
 

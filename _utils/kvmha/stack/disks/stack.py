@@ -13,16 +13,16 @@ _SYSFS = Path("/sys/dev/block")
 
 
 def user(number: str) -> str:
-    """Return the use of the device ``number`` (``8:16``) or of one on top of it, if any.
+    """Describe how the block device ``number`` (``8:16``) or one on top of it is used, or "".
 
-    ``mounted at /x``, ``used as swap``, or, if its holder is unused, ``held by dm-3``.
+    Examples: ``mounted at /x``, ``used as swap``, or ``held by dm-3`` if that holder is unused.
     """
     names = ", ".join(holders(number))
     return use(number) or (f"held by {names}" if names else "")
 
 
 def use(number: str) -> str:
-    """Return the mount or swap use of the device ``number`` or of one on top of it, if any."""
+    """Describe the mount or swap use of the device ``number`` or one on top of it, if any."""
     uses = dict(_uses())
     return next((uses[device] for device in (number, *above(number)) if device in uses), "")
 
@@ -33,7 +33,7 @@ def holders(number: str) -> list[str]:
 
 
 def above(number: str) -> Iterator[str]:
-    """Yield the number of each device on top of the device ``number``, at any height."""
+    """Yield MAJOR:MINOR of all partitions and holders of the device ``number``, recursively."""
     for folder in (*partitions(number), *_holders(number)):
         device = (files.read(folder / "dev") or "").strip()
         if device:
@@ -42,10 +42,10 @@ def above(number: str) -> Iterator[str]:
 
 
 def other_paths(number: str) -> list[str]:
-    """Return the numbers of further devices that lead to the disk ``number``.
+    """Return MAJOR:MINOR of the other block devices that lead to the same disk as ``number``.
 
-    Without multipath each path is a disk of its own to the kernel, with it a part of the map. So is
-    each of several loop devices over one file.
+    The kernel has a separate device for each SAN path, with or without multipath, and for each loop
+    device over one file.
     """
     disk = _disk(number)
     others = {folder.name for folder in _SYSFS.iterdir()} - {number} if disk else ()
@@ -58,7 +58,7 @@ def _disk(number: str) -> str:
 
 
 def partitions(number: str) -> list[Path]:
-    """Return the partitions that the kernel has of the disk ``number``: their folders in sysfs."""
+    """Return the sysfs directories of the partitions of the disk ``number``."""
     return [file.parent for file in (_SYSFS / number).glob("*/partition")] if number else []
 
 
@@ -75,9 +75,9 @@ def _holders(number: str) -> list[Path]:
 
 
 def _uses() -> Iterator[tuple[str, str]]:
-    """Yield number and use of each device that is swap or mounted; of two uses the last counts.
+    """Yield MAJOR:MINOR and use of each swap or mounted device; for duplicates, the last counts.
 
-    Btrfs mounts under numbers of its own, so its device is found by the source's name: proc(5).
+    Btrfs mounts have their own device numbers, so the device is found by the mount source: proc(5).
     """
     for line in (files.read("/proc/swaps") or "").splitlines()[1:]:
         yield identity.number(unescape(line.split()[0])), "used as swap"

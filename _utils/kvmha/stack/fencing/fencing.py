@@ -1,4 +1,4 @@
-"""Fencing as the cluster has it now, and a node that is fenced on purpose."""
+"""Reports the fencing status, and previews and tests the fencing of a node."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from kvmha.stack.resources.transition import consequences, simulation
 
 
 def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
-    """Return whether nodes can be fenced now, by what, and whom the cluster has fenced.
+    """Report whether each node can be fenced, by which devices, and the fencing history.
 
-    Keys: ``ok``, ``problems`` (sentences), ``devices`` {id: {registered, error}}, of which
-    those that the pillar does not name are there too; ``nodes`` {node: [devices that can fence
-    it]}; ``history`` (newest first, as crm_mon tells it).
+    Keys: ``ok``; ``problems`` (sentences); ``devices`` {id: {registered, error}}, including those
+    that are not in the pillar; ``nodes`` {node: [devices that can fence it]}; ``history`` (newest
+    first, from crm_mon).
     """
     names = [node.name for node in spec.nodes]
     answers = fencer.answers(runner, names)
@@ -52,7 +52,7 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
 
 
 def _lost_disks(spec: ClusterSpec) -> list[str]:
-    """Return a problem if too few SBD disks are readable; the resource's monitor does not tell."""
+    """Return a problem if too few SBD disks are readable; the resource's monitor misses that."""
     readers = {disk: partial(sbd.read_disk, disk) for disk in spec.fencing.disks}
     readable, errors = at_once(readers, spec.deadlines.check.total_seconds())
     if spec.fencing.level(len(readable)) != LOST:
@@ -68,10 +68,10 @@ def _expected_devices(spec: ClusterSpec) -> list[str]:
 
 
 def preview(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str, Any]:
-    """Return what fencing ``node`` from the node ``here`` would do. Fences nothing.
+    """Simulate fencing ``node`` from the local node ``here``. Fences nothing.
 
-    Keys: ``problems`` that speak against it; ``would``, what the cluster would do, as
-    sentences; ``placement`` {resource: {before, after}} of what changes its place.
+    Keys: ``problems``, the reasons not to fence; ``would``, the cluster's reaction as sentences;
+    ``placement`` {resource: {before, after}} for the resources that would move.
     """
     text = pacemaker.query(runner)
     if text is None:
@@ -92,7 +92,7 @@ def preview(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str
 
 
 def _objections(spec: ClusterSpec, observed: Mapping[str, Any], node: str, here: str) -> list[str]:
-    """Return why ``node`` must not be fenced from ``here`` now; a whole cluster may lose one."""
+    """Return the reasons not to fence ``node`` from ``here``; all nodes must be healthy."""
     names = [member.name for member in spec.nodes]
     if node not in names:
         return [f"unknown node {node!r} (known nodes: {', '.join(names)})"]
@@ -108,10 +108,10 @@ def _objections(spec: ClusterSpec, observed: Mapping[str, Any], node: str, here:
 
 
 def test(runner: Runner, spec: ClusterSpec, node: str, here: str) -> dict[str, Any]:
-    """Fence ``node``, and return the seconds until that was certain and until it was back.
+    """Fence ``node``; return the seconds until fencing was confirmed and until the node rejoined.
 
-    Consent is the caller's matter. Raises KvmhaError where ``preview`` has problems, and when
-    the cluster does not record the fencing; TimedOut when the node is not back in
+    The caller must obtain the user's consent. Raises KvmhaError if ``preview`` finds problems or
+    the cluster does not record the fencing, and TimedOut if the node is not back within
     ``deadlines.failover``.
     """
     before = preview(runner, spec, node, here)

@@ -23,19 +23,23 @@ _ROOT = Path("/")
 
 
 def plan_node(runner: Runner, spec: ClusterSpec, config: str, root: Path = _ROOT) -> Plan:
-    """Return what makes this node ready for sbd; ``config`` is the path of its settings."""
+    """Plan this node's SBD settings, watchdog and service; ``config`` is sbd's sysconfig file."""
     plan = Plan.joined(_plans(runner, spec, config, root))
-    return plan.noted(*watchdog_wait.plan(runner, spec, root)) if _other_watchdog(plan) else plan
+    return (
+        plan.noted(*watchdog_wait.plan(runner, spec, root))
+        if _changes_watchdog_timeout(plan)
+        else plan
+    )
 
 
 def apply_node(
     runner: Runner, spec: ClusterSpec, config: str, expect: str | None = None, root: Path = _ROOT
 ) -> Plan:
-    """Write settings, drop-in and module list, load the watchdog's module, enable sbd.
+    """Write sbd's settings, drop-in and module list, load the watchdog module, and enable sbd.
 
-    A longer watchdog is written after the CIB waits for it. Starts and stops nothing: sbd comes
-    and goes with corosync. Raises KvmhaError when the
-    watchdog is not there in the end, StalePlan when the plan is not the expected one.
+    A longer watchdog timeout is written only after ``stonith-watchdog-timeout`` has been raised.
+    Starts and stops nothing: sbd starts and stops with corosync. Raises KvmhaError if the watchdog
+    device is still missing, and StalePlan if the plan's digest is not ``expect``.
     """
     ours, unit = _plans(runner, spec, config, root)
     plan = Plan.joined((ours, unit))
@@ -50,7 +54,7 @@ def apply_node(
     addresses = {change.address for change in ours.changes}
     if (sbd := spec.fencing.sbd) and addresses & {desired_sbd.LOAD, desired_sbd.NAME_WATCHDOG}:
         watchdog.provide(runner, sbd, watchdog.device(sbd, root), root)
-    if _other_watchdog(plan):
+    if _changes_watchdog_timeout(plan):
         watchdog_wait.apply(runner, spec, root)
     host.write_settings(config, ours.changes, root)
     if desired_sbd.DROPIN in _write_files(ours.changes, root):
@@ -60,8 +64,8 @@ def apply_node(
     return plan
 
 
-def _other_watchdog(plan: Plan) -> bool:
-    """Tell whether this node has a watchdog timeout that is to be another."""
+def _changes_watchdog_timeout(plan: Plan) -> bool:
+    """Return True if ``plan`` changes an existing ``SBD_WATCHDOG_TIMEOUT``."""
     where = ":SBD_WATCHDOG_TIMEOUT"
     return any(change.old and change.address.endswith(where) for change in plan.changes)
 
@@ -74,7 +78,7 @@ def _plans(runner: Runner, spec: ClusterSpec, config: str, root: Path) -> tuple[
 
 
 def up(state: tuple[str, str, str]) -> bool:
-    """Tell whether a unit with this state, of ``services.show``, runs or is about to."""
+    """Return True if a unit's ``state``, from ``services.show``, is active or in transition."""
     return state[1] in ("active", "activating", "reloading", "deactivating")
 
 
@@ -98,7 +102,7 @@ def _observe(
 
 
 def _write_files(changes: Iterable[Change], root: Path) -> set[str]:
-    """Write what ``changes`` say of whole files; return their paths."""
+    """Write or remove the whole files among ``changes``; return their paths."""
     written = set()
     for change in changes:
         if not change.address.startswith("file:"):
@@ -118,10 +122,11 @@ def _write_files(changes: Iterable[Change], root: Path) -> set[str]:
 def plan_devices(
     runner: Runner, spec: ClusterSpec, taken: Mapping[str, blockdev.Held] | None = None
 ) -> Plan:
-    """Return which of SBD's disks need a header; raise Refused where consent is missing.
+    """Plan to write a header to each SBD disk that needs one.
 
-    Raises KvmhaError when a disk cannot be read, unless sbd runs here and can do without it.
-    ``taken`` are the disks that this run has for itself: those are read, not their names.
+    Raises Refused if the consent to overwrite a disk is missing, and KvmhaError if a disk is
+    unreadable, unless sbd runs here and can do without it. The disks in ``taken`` are held
+    exclusively by this run, and are read by their kernel names.
     """
     owners.refuse_doubled(spec, *spec.fencing.disks)
     observed = _observe_devices(runner, spec, taken or {})
@@ -131,11 +136,11 @@ def plan_devices(
 
 
 def apply_devices(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> Plan:
-    """Make the headers that are missing. To be run on one node, for the whole cluster.
+    """Write the missing SBD headers. Run this on one node, for the whole cluster.
 
-    Foreign content, for which there is consent by now, is wiped first: what ``sbd create``
-    leaves between its slots would be read as somebody's slots. One with a header is finished: sbd
-    writes that first.
+    Foreign data, which the pillar consents to overwrite, is wiped first: data that ``sbd create``
+    leaves between its slots would be read as other nodes' slots. A disk counts as finished once it
+    has a header, which sbd writes first.
     """
     planned = plan_devices(runner, spec)
     planned.refuse_stale(expect)
@@ -153,7 +158,7 @@ def apply_devices(runner: Runner, spec: ClusterSpec, expect: str | None = None) 
 
 
 def create(runner: Runner, device: str, timeouts: format_sbd.Timeouts) -> None:
-    """Write a header and empty slots on ``device``, whatever is there."""
+    """Run ``sbd create`` on ``device``, overwriting any content with a header and empty slots."""
     numbers = {
         "-1": timeouts.watchdog,
         "-2": timeouts.allocate,
@@ -195,7 +200,7 @@ def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> desired_s
     is_noted = blockdev.read_note(device) == consent.owner(spec.cluster.name)
     known = is_noted or f'name="cluster-name" value="{spec.cluster.name}"' in host.cib()
     serves = (bool(others) or not known) and is_watched(device)
-    # While kvmha holds the cluster stopped, sbd cannot vouch for the disk that it has just used.
+    # While kvmha keeps the cluster stopped, no running sbd shows that this is the cluster's disk.
     serves |= is_noted and services.is_masked("corosync")
     return desired_sbd.ObservedDevice(
         signatures,
@@ -209,13 +214,13 @@ def _observe_device(runner: Runner, spec: ClusterSpec, device: str) -> desired_s
 
 
 def read_header(device: str) -> tuple[format_sbd.Header | None, dict[str, str]]:
-    """Return the header of ``device`` and node -> message; starts no program."""
+    """Return the SBD header of ``device``, and each node's slot message. Runs no command."""
     disk_io.require(device)
     return blockdev.read_sbd(device)
 
 
 def read_disk(device: str) -> tuple[format_sbd.Header, dict[str, str]]:
-    """Return what ``read_header`` does; raise KvmhaError where there is no header."""
+    """Return the SBD header and slot messages of ``device``; raise KvmhaError without a header."""
     header, slots = read_header(device)
     if header is None:
         raise KvmhaError(f"{device} has no SBD header")
@@ -223,10 +228,10 @@ def read_disk(device: str) -> tuple[format_sbd.Header, dict[str, str]]:
 
 
 def free_slot(device: str, node: str) -> None:
-    """Make the slot and the mailbox of ``node``, which must be down, as ``sbd create`` leaves them.
+    """Zero the SBD slot and mailbox of ``node``, which must be down.
 
-    sbd has no command for it. It searches all slots for a name (``slot_lookup`` in sbd-md.c), so a
-    gap does no harm.
+    sbd has no command for this. It searches all slots for a name (``slot_lookup`` in sbd-md.c), so
+    a gap does no harm.
     """
     header, _ = read_disk(device)
     offsets = format_sbd.slot_offsets(disk_io.read(device, 0, header.length), header)
@@ -235,7 +240,7 @@ def free_slot(device: str, node: str) -> None:
 
 
 def unprepared(spec: ClusterSpec) -> list[str]:
-    """Return what is missing on SBD's disks for sbd to start; nothing when enough are ready."""
+    """Return the disk problems that would keep sbd from starting; empty if enough are ready."""
     missing = [reason for device in spec.fencing.disks if (reason := _unprepared(device, spec))]
     ready = len(spec.fencing.disks) - len(missing)
     return missing if spec.fencing.level(ready) == LOST else []
@@ -252,13 +257,12 @@ def _unprepared(device: str, spec: ClusterSpec) -> str:
 
 
 def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
-    """Return what sbd, its disks and the watchdog are like, seen from this node.
+    """Return the status of sbd, its disks and the watchdog, as seen from this node.
 
-    Keys: ``mode`` (disk, diskless, or off where SBD is not used), ``level`` of the disks (ok;
-    degraded: nodes can be fenced without those that are gone; lost: they cannot), ``devices``
-    {device: {slots: {node: message}, timeouts, uuid, error}}, ``service`` {active, enabled},
-    ``watchdog`` {device, exists, identity}. A node that is well has the message ``clear`` on
-    every device. Starts one program.
+    Keys: ``mode`` (disk, diskless, or off without SBD), ``level`` of the disks (ok; degraded: some
+    are missing, but fencing works; lost: fencing does not work), ``devices`` {device: {slots:
+    {node: message}, timeouts, uuid, error}}, ``service`` {active, enabled}, ``watchdog`` {device,
+    exists, identity}. A healthy node has the message ``clear`` on every device. Runs one command.
     """
     _, active, enabled = services.show(runner, ["sbd"])["sbd"]
     sbd = spec.fencing.sbd
@@ -298,15 +302,15 @@ def runs(runner: Runner) -> bool:
     return up(services.show(runner, ["sbd"])["sbd"])
 
 
-# --- a message that does no harm ---------------------------------------------------------------
+# --- the test message --------------------------------------------------------------------------
 
 
 def test(runner: Runner, spec: ClusterSpec, node: str) -> dict[str, str]:
-    """Send the message ``test`` to ``node`` over every disk; return each disk's slot thereafter.
+    """Send SBD's harmless ``test`` message to ``node``; return its slot on each disk afterwards.
 
-    ``clear`` is a message that was read: sbd there logs it and goes on, no harm is done. Takes
-    msgwait, since ``sbd message`` waits for it. Raises KvmhaError where there is nobody to
-    send to, and when a message was not read.
+    ``clear`` means that the node's sbd has read and logged the message. Takes msgwait, since
+    ``sbd message`` waits that long. Raises KvmhaError if there is no disk or no clear slot to send
+    to, or if the message was not read.
     """
     if not spec.fencing.disks:
         raise KvmhaError(

@@ -1,4 +1,4 @@
-"""The SBD disks that this node and its cluster use, whatever the pillar says."""
+"""Reads which SBD disks this node and its cluster actually use, regardless of the pillar."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from kvmha.stack.resources.overlay import flatten
 
 
 def watched() -> Disks | None:
-    """Return the disks with which the cluster services were started; None if they do not run."""
+    """Return the SBD disks that the cluster services started with; None if they are stopped."""
     variables = started_with.variables()
     return disks_in(variables.get(DISKS, "")) if variables else None
 
@@ -35,7 +35,7 @@ def written(config: str) -> Disks:
 
 
 def devices(disks: Disks) -> set[str]:
-    """Return the devices behind the names ``disks``."""
+    """Resolve the symlinks in the paths ``disks``, and return the device paths."""
     return {os.path.realpath(disk) for disk in disks}
 
 
@@ -52,15 +52,15 @@ def named_by(resource: Any) -> Disks:
 
 
 def bridge_in(root: Any) -> Disks:
-    """Return the disks of an unfinished change in the CIB ``root``."""
+    """Return the interim SBD disks that the CIB ``root`` records during a change of disks."""
     return disks_in(root.xpath("string(*/crm_config/*/nvpair[@name=$it]/@value)", it=SBD_BRIDGE))
 
 
 def observe(spec: ClusterSpec, config: str, cib: str | None = None) -> SbdSetup | None:
-    """Return this node's setup; None unless its cluster fences with an SBD that kvmha manages.
+    """Return this node's current SBD setup; None unless the cluster uses SBD that kvmha manages.
 
-    An SBD in ``as_found`` has one only if the pillar would give the CIB other disks.
-    ``cib`` defaults to the node's saved copy. Starts no program.
+    If ``as_found`` lists sbd (kvmha leaves it alone), returns None unless the pillar would put
+    other disks into the CIB. ``cib`` defaults to the node's saved copy. Runs no command.
     """
     try:
         root = view(text := cib or host.cib())
@@ -78,12 +78,12 @@ def observe(spec: ClusterSpec, config: str, cib: str | None = None) -> SbdSetup 
             foreign[resource.get("id")] = named_by(resource)
     setup = SbdSetup(written(config), watched(), agent, bridge_in(root), foreign)
     if "sbd" in spec.as_found:
-        return setup if _would_miss(spec, setup) else None
+        return setup if _would_mismatch(spec, setup) else None
     return setup if {*setup.in_force} == {*spec.fencing.disks} else _with_disks(spec, setup)
 
 
-def _would_miss(spec: ClusterSpec, setup: SbdSetup) -> bool:
-    """Return True if the CIB would follow the pillar to other disks than sbd has."""
+def _would_mismatch(spec: ClusterSpec, setup: SbdSetup) -> bool:
+    """Return True if deploying would give the fencing resource other disks than sbd uses."""
     if not spec.fencing.sbd or "fencing" in spec.as_found or SBD_ID in setup.foreign:
         return False
     follows_sbd = setup.agent == "external/sbd" and spec.fencing.disks
@@ -91,7 +91,7 @@ def _would_miss(spec: ClusterSpec, setup: SbdSetup) -> bool:
 
 
 def _is_managed(spec: ClusterSpec, param: str) -> bool:
-    """Return False if the resource, or its list of disks, is the administrator's own."""
+    """Return False if the administrator defines the SBD resource or its list of disks."""
     return "fencing" not in spec.as_found and not any(
         not spec.fencing.disks or any(param in nvset.values for nvset in resource.params)
         for resource in flatten(spec.cib.resources)
@@ -100,7 +100,10 @@ def _is_managed(spec: ClusterSpec, param: str) -> bool:
 
 
 def _with_disks(spec: ClusterSpec, setup: SbdSetup) -> SbdSetup:
-    """A copy of a disk has the same header, so only a link to the same device is an alias."""
+    """Return ``setup`` with the unusable disks, and the old names that alias a pillar disk.
+
+    A copy of a disk has the same header, so only a link to the same device counts as an alias.
+    """
     wanted = spec.fencing.disks
     names = {os.path.realpath(disk): disk for disk in wanted}
     old = sorted({*setup.in_force, *setup.written} - {*wanted})
@@ -112,7 +115,7 @@ def _with_disks(spec: ClusterSpec, setup: SbdSetup) -> SbdSetup:
 
 
 def _fault(spec: ClusterSpec, disk: str) -> str:
-    """Return why ``disk`` cannot carry a message. The pillar's disks will get their headers."""
+    """Return why ``disk`` is unusable for SBD, or "". The pillar's disks need no header yet."""
     try:
         header, _ = sbd.read_header(disk)
     except KvmhaError as error:

@@ -1,4 +1,4 @@
-"""Rules for fencing, and for what must not be switched off around it."""
+"""Validation rules for fencing, SBD, and the cluster properties that fencing depends on."""
 
 from __future__ import annotations
 
