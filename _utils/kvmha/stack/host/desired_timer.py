@@ -18,7 +18,7 @@ _OURS = "# Managed by kvmha.\n"
 
 @immutable
 class Settings:
-    """What every timer reads: the name of this ``node``, and the pillar's document ``spec``."""
+    """The settings that every timer's program reads: the ``node`` name and the pillar data."""
 
     node: str
     spec: Mapping[str, Any]
@@ -26,7 +26,7 @@ class Settings:
 
 @immutable
 class Timer:
-    """The units ``name``.timer and .service, which run ``module``; that reads ``config``."""
+    """A systemd timer and service that run the Python ``module`` with the file ``config``."""
 
     name: str
     description: str
@@ -50,15 +50,15 @@ class Timer:
 
     @property
     def paths(self) -> tuple[str, str, str]:
-        """All of its files."""
+        """The paths of the settings file, the service unit and the timer unit."""
         return self.config, self.service_path, self.timer_path
 
     def settings(self, settings: Settings) -> dict[str, str]:
-        """Return path -> text of ``config``."""
+        """Return the settings file as {path: text}."""
         return {self.config: records.text_of(settings, sort_keys=True)}
 
     def units(self, interval: timedelta, more: str = "") -> dict[str, str]:
-        """Return path -> text of the units; ``more`` are lines for the service."""
+        """Return the unit files as {path: text}; ``more`` is added to the [Service] section."""
         head = f"{_OURS}[Unit]\nDescription={self.description}\n"
         return {
             self.service_path: f"{head}[Service]\nType=oneshot\nNice=10\n{more}"
@@ -68,23 +68,24 @@ class Timer:
         }
 
     def service(self, documents: Mapping[str, str]) -> Service:
-        """Return its service, with the units among ``documents``."""
+        """Return the ``Service`` to install, with the unit files taken from ``documents``."""
         units = {path: documents[path] for path in (self.service_path, self.timer_path)}
         return Service(self.name, self.unit, (self.module,), units)
 
     def plan(self, desired: Mapping[str, str], existing: Mapping[str, str | None]) -> Plan:
-        """Return which of its files differ; both map paths to texts."""
+        """Plan the changes to the timer's files; ``desired`` and ``existing`` map path to text."""
         texts = {
-            path: (_shown(existing.get(path)), _shown(desired.get(path))) for path in self.paths
+            path: (_short_hash(existing.get(path)), _short_hash(desired.get(path)))
+            for path in self.paths
         }
         changes = (
             Change.between(f"file:{path}", old, new)
             for path, (old, new) in texts.items()
             if old != new
         )
-        return Plan(tuple(changes), _shown(repr([old for old, _ in texts.values()])) or "")
+        return Plan(tuple(changes), _short_hash(repr([old for old, _ in texts.values()])) or "")
 
 
-def _shown(text: str | None) -> str | None:
-    """A fingerprint stands for a whole document."""
+def _short_hash(text: str | None) -> str | None:
+    """Return a short hash of ``text``, which plans show instead of the whole file."""
     return None if text is None else fingerprint(text)[:8]

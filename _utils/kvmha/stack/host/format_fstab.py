@@ -1,4 +1,4 @@
-"""/etc/fstab, kept byte for byte but for one line (fstab(5)), and the kernel's table of mounts."""
+"""Edits single lines of /etc/fstab (fstab(5)), and parses the kernel's mount tables."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def diff(text: str, mount: str, desired: str | None) -> tuple[Change, ...]:
 
 
 def changed(text: str, mount: str, desired: str | None) -> str:
-    """Return the text with ``desired`` as the line for ``mount``, in its place or at the end."""
+    """Return the fstab ``text`` with ``desired`` as the line for ``mount``; None removes it."""
     lines = split_lines(text)
     place = next((n for n, line in enumerate(lines) if _mount(line) == mount), len(lines))
     rest = (line for line in lines[place:] if _mount(line) != mount)
@@ -60,7 +60,7 @@ def options(text: str, mount: str) -> list[str]:
 
 
 def unescape(text: str) -> str:
-    """Return a name with the kernel's ``\\040`` as a space."""
+    """Decode the kernel's octal escapes in a path, such as the one for a space."""
     return _OCTAL.sub(lambda match: chr(int(match[1], 8)), text)
 
 

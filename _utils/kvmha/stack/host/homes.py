@@ -1,4 +1,4 @@
-"""Which filesystem each VM is on now: the one that its resource's ``config`` names. See ADR 82.
+"""Finds each VM's current filesystem from its resource's ``config`` parameter. See ADR 82.
 
 This reads the node's own copy of the CIB, which needs neither a program nor a running Pacemaker.
 """
@@ -20,12 +20,15 @@ from kvmha.stack.host import host
 
 _CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="([^"]*)/([^"/]+)/\2\.xml"')
 _ANY_CONFIG = re.compile(r'<nvpair(?=[^>]* name="config")[^>]* value="(/[^"]*\.xml)"')
-_LOOK_SECONDS = 2.0
+_CHECK_SECONDS = 2.0
 
 
 @cached_query
 def housed(spec: ClusterSpec) -> ClusterSpec:
-    """Return ``spec`` with each VM where it is; ``moving_vms`` are the entries that differ."""
+    """Return ``spec`` with each VM's filesystem set to the one that the CIB currently uses.
+
+    ``moving_vms`` of the result has the pillar's entries of the VMs that still have to move.
+    """
     shared = {item.mount: item.name for item in spec.storage.filesystems if item.is_shared}
     if len(shared) <= 1:
         return spec
@@ -35,12 +38,12 @@ def housed(spec: ClusterSpec) -> ClusterSpec:
         old, new = mounts.get(vm.name, ""), spec.filesystem_of(vm)
         if old in shared and new and new.is_shared and old != new.mount:
             has_begun = f'id="order-disk-{new.name}-{vm.resource}"' in text
-            entry = _disks_ahead(spec, vm) if has_begun else vm
+            entry = _with_disks_on_target(spec, vm) if has_begun else vm
             behind[vm.name] = replace(entry, filesystem=shared[old])
             looks[vm.name] = partial(_is_moved_by_hand, vm.name, old, new.mount)
     if not (behind or spec.moving_vms):
         return spec
-    by_hand, _ = at_once(looks, _LOOK_SECONDS)
+    by_hand, _ = at_once(looks, _CHECK_SECONDS)
     behind = {name: vm for name, vm in behind.items() if not by_hand.get(name)}
     return replace(
         spec,
@@ -50,25 +53,28 @@ def housed(spec: ClusterSpec) -> ClusterSpec:
 
 
 def under_way(spec: ClusterSpec) -> ClusterSpec:
-    """Return the ``housed`` cluster in the first part of its moves: that of the disks."""
-    ahead = {vm.name: _disks_ahead(spec, vm).disks for vm in spec.moving_vms}
+    """Return ``spec`` with the disks of its ``moving_vms`` already on their target filesystems.
+
+    ``spec`` comes from ``housed``. The disks move first; a VM's directory follows later.
+    """
+    ahead = {vm.name: _with_disks_on_target(spec, vm).disks for vm in spec.moving_vms}
     vms = (replace(vm, disks=ahead[vm.name]) if vm.name in ahead else vm for vm in spec.vms)
     return replace(spec, vms=tuple(vms)) if ahead else spec
 
 
 def wanted(spec: ClusterSpec, vm: Vm) -> Vm:
-    """Return the pillar's entry for a ``housed`` VM: ``vm`` itself unless it has to move."""
+    """Return the pillar's entry for ``vm``, with its target filesystem if the VM has to move."""
     return next((entry for entry in spec.moving_vms if entry.name == vm.name), vm)
 
 
 @cached_query
 def configured(cib: str | None = None) -> dict[str, str]:
-    """Return VM -> mount point by the text ``cib``; by default, by the CIB on this node's disk."""
+    """Map each VM to the mount point of its XML file in ``cib`` (default: the saved CIB)."""
     return {vm: mount for mount, vm in _CONFIG.findall(_saved_cib() if cib is None else cib)}
 
 
 def configs() -> set[str]:
-    """Return the XML files that resources name, also those that kvmha has not made."""
+    """Return the domain XML paths of all resources in the CIB, including those not from kvmha."""
     return set(_ANY_CONFIG.findall(_saved_cib()))
 
 
@@ -78,7 +84,7 @@ def _saved_cib() -> str:
     return ""
 
 
-def _disks_ahead(spec: ClusterSpec, vm: Vm) -> Vm:
+def _with_disks_on_target(spec: ClusterSpec, vm: Vm) -> Vm:
     home = vm.filesystem or spec.storage.filesystems[0].name
     disks = (
         it if it.is_block else replace(it, filesystem=it.filesystem or home) for it in vm.disks

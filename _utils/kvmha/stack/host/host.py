@@ -1,4 +1,4 @@
-"""What this host has of its own, read without starting a program, and our part of its files."""
+"""Reads this host's state without running commands, and edits kvmha's part of system files."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CIB = "/var/lib/pacemaker/cib/cib.xml"
 
 
 def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
-    """Yield why files cannot be written in ``folders``, once for each filesystem.
+    """Yield a problem for each read-only or full filesystem among those of ``folders``.
 
     ``least`` is the free space that is needed, in bytes, without root's reserve: Pacemaker writes
     the CIB as another user. Writes nothing.
@@ -47,26 +47,26 @@ def was_node() -> bool:
 
 
 def cib() -> str:
-    """Return the configuration that Pacemaker starts with here, XML; empty where it never ran."""
+    """Return the XML of the CIB saved on this host's disk; empty if Pacemaker never ran here."""
     return files.read(CIB, limits.CIB) or ""
 
 
 def memory(kind: str = "MemTotal") -> int:
-    """Return the bytes of memory this host has, 0 where the kernel does not tell.
+    """Return this host's memory in bytes; 0 if the kernel does not report it.
 
-    ``kind`` is another key of /proc/meminfo: MemAvailable is what a new process could get.
+    ``kind`` selects the key of /proc/meminfo, such as MemAvailable.
     """
     known = values.pairs(files.read("/proc/meminfo") or "", ":")
     return int(known.get(kind, "0").split()[0]) * 1024
 
 
 def uptime() -> float:
-    """Return the seconds since the boot, by a clock that nobody can set."""
+    """Return the seconds since boot, unaffected by changes of the system clock."""
     return float((files.read("/proc/uptime") or "0").split()[0])
 
 
 def has_address(address: str) -> bool:
-    """Tell whether ``address`` is one of this host's: only such a one can be bound."""
+    """Return True if the IP ``address`` belongs to this host, tested by binding a socket to it."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     with socket.socket(family, socket.SOCK_DGRAM) as probe:
         try:
@@ -93,7 +93,7 @@ def mount_options(point: str) -> list[str]:
 
 
 def has_one_label(point: str) -> bool:
-    """Return True if the mount at ``point`` gives all its files one SELinux label, for good."""
+    """Return True if the mount at ``point`` has a fixed SELinux label (the option ``context=``)."""
     return any(option.startswith("context=") for option in mount_options(point))
 
 
@@ -114,7 +114,7 @@ def write_settings(config: str, changes: Sequence[Change], root: Path) -> None:
 
 
 def plan_block(path: str, lines: list[str], *, name: str) -> Plan:
-    """Return what makes our block in ``path`` hold ``lines``, called ``name``."""
+    """Plan to set kvmha's marked block in ``path`` to ``lines``; ``name`` labels the change."""
     text = files.read(path) or ""
     old = marked_block.lines_of(text)
     if old == (lines or None):
@@ -124,12 +124,12 @@ def plan_block(path: str, lines: list[str], *, name: str) -> Plan:
 
 
 def write_block(path: str, lines: list[str]) -> None:
-    """Make our block in ``path`` hold ``lines``; the rest of the file is kept."""
+    """Set kvmha's marked block in the file ``path`` to ``lines``; keep the rest of the file."""
     files.write(path, marked_block.replace(files.read(path) or "", lines))
 
 
 def plan_names(spec: ClusterSpec, path: str = HOSTS) -> Plan:
-    """Return what makes ``/etc/hosts`` know every node by its address on link 0."""
+    """Plan to list every node in ``/etc/hosts`` with its address on corosync link 0."""
     text = files.read(path) or ""
     addresses = {node.name: node.links[0] for node in spec.nodes}
     notes = tuple(
@@ -140,5 +140,5 @@ def plan_names(spec: ClusterSpec, path: str = HOSTS) -> Plan:
 
 
 def apply_names(spec: ClusterSpec, path: str = HOSTS) -> None:
-    """Write what ``plan_names`` found to be missing."""
+    """Write every node's name and link 0 address to kvmha's block in ``/etc/hosts``."""
     write_block(path, format_hosts.block({node.name: node.links[0] for node in spec.nodes}))

@@ -1,4 +1,4 @@
-"""Installing packages with Salt's ``pkg.install``, as each family of platforms needs it."""
+"""Installs packages with Salt's ``pkg.install``, with the extra steps of each distribution."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from kvmha.stack.host import kernel, packages, zypper
 
 
 def plan(needed: Iterable[str], present: Collection[str], modules: list[str]) -> Plan:
-    """Return what to install; with nothing, refuse while the kernel ``modules`` await a reboot."""
+    """Plan to install the ``needed`` packages that are not ``present``.
+
+    If none is missing, refuses to continue while the kernel ``modules`` require a reboot.
+    """
     zypper.refuse_immutable()
     todo = packages.plan(needed, present)
     if not todo:
@@ -21,7 +24,7 @@ def plan(needed: Iterable[str], present: Collection[str], modules: list[str]) ->
 
 
 def checked(todo: Plan, family: str) -> Plan:
-    """Return ``todo`` with zypper's notes; raise KvmhaError if no repository has a package."""
+    """Return ``todo`` with zypper's notes; raise KvmhaError if a package is in no repository."""
     missing = packages.missing(todo)
     if missing and family == "Suse":
         return todo.noted(*zypper.prepare(Runner(), missing, timeout=60, refresh=180))
@@ -33,7 +36,10 @@ def checked(todo: Plan, family: str) -> Plan:
 def apply(
     todo: Plan, family: str, salt: Mapping[str, Callable[..., Any]], limit: timedelta
 ) -> None:
-    """Install what ``plan`` found missing; ``salt`` is ``__salt__``. On Debian, nothing starts."""
+    """Install the packages in ``todo``; on Debian, without starting their services.
+
+    ``salt`` is ``__salt__``.
+    """
     packages.remove_leftover()
     if missing := packages.missing(todo):
         packages.in_time(limit, lambda: _install(missing, family, salt["pkg.install"]))

@@ -1,7 +1,7 @@
-"""Installing packages on Debian without starting what they bring, and after a killed run.
+"""Helpers for installing packages: Debian's policy-rc.d, locks, timeouts and interrupted runs.
 
-Only what the package manager's own Salt module does not do; a distribution without policy-rc.d
-does not start services at installation.
+They cover only the gaps in Salt's ``pkg`` module. Distributions without policy-rc.d do not start
+services at installation.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ DPKG = "/var/lib/dpkg"
 _REPOSITORIES = ("/etc/zypp/repos.d", "/etc/yum.repos.d", "/etc/apt/sources.list.d")
 _FLOCK = "hhqqi4x"  # struct flock, fcntl(2)
 _MARK = "# kvmha: nothing starts with example configuration; removed after installation"
-# dbus must run: libvirt and polkit, that come with it, are asked for later without a reboot.
+# dbus must start: libvirt and polkit, which are installed with it, are used before any reboot.
 _SCRIPT = f"""#!/bin/sh
 {_MARK}
 case "$1" in dbus|dbus.*) exit 0 ;; esac
@@ -40,7 +40,7 @@ exit 101
 
 
 def plan(required: Iterable[str], present: Collection[str]) -> Plan:
-    """Return which of ``required`` are not ``present``, and what a killed run left to remove."""
+    """Plan to install the missing ``required`` packages, and to remove a leftover policy-rc.d."""
     changes = [
         Change(Action.CREATE, f"package:{name}", None, "installed")
         for name in required
@@ -52,7 +52,7 @@ def plan(required: Iterable[str], present: Collection[str]) -> Plan:
 
 
 def missing(todo: Plan) -> list[str]:
-    """Return the packages that ``plan`` found missing."""
+    """Return the names of the packages that the plan ``todo`` installs."""
     return [
         change.address.removeprefix("package:")
         for change in todo.changes
@@ -61,19 +61,19 @@ def missing(todo: Plan) -> list[str]:
 
 
 def leftover(path: str = POLICY) -> bool:
-    """Tell whether a killed run left our policy behind: no package could start a service."""
+    """Return True if a killed run left kvmha's policy-rc.d, which blocks service starts."""
     return _MARK in (files.read(path) or "")
 
 
 def remove_leftover(path: str = POLICY) -> None:
-    """Remove our policy; another's is left alone."""
+    """Remove policy-rc.d if kvmha wrote it."""
     if leftover(path):
         files.remove(path)
 
 
 @contextmanager
 def nothing_starts(path: str = POLICY) -> Iterator[None]:
-    """Keep packages from starting services while in the block; a policy that exists is kept."""
+    """Keep Debian packages from starting services in this block; keep a foreign policy-rc.d."""
     if files.read(path) is None or leftover(path):
         files.write(path, _SCRIPT, mode=0o755)
     try:
@@ -83,7 +83,7 @@ def nothing_starts(path: str = POLICY) -> Iterator[None]:
 
 
 def in_time(limit: timedelta, work: Callable[[], T]) -> T:
-    """Return what ``work`` returns, a call of Salt's ``pkg`` module; or raise TimedOut.
+    """Call ``work``, a function of Salt's ``pkg`` module; raise TimedOut after ``limit``.
 
     Only the wait ends. The work goes on in a thread that keeps this process alive, because a
     package manager that loses its pipes dies in the middle of its transaction.
@@ -99,7 +99,7 @@ def in_time(limit: timedelta, work: Callable[[], T]) -> T:
 
 
 def mend_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> None:
-    """Finish what a killed dpkg had begun; wait up to ``timeout`` seconds for one that runs."""
+    """Finish an interrupted dpkg run, after waiting up to ``timeout`` seconds for dpkg's lock."""
     eventually(lambda: _locked(folder), timeout=timeout)
     runner.run(
         ["dpkg", "--force-confold", "--configure", "--pending"],
@@ -110,12 +110,12 @@ def mend_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> 
 
 
 def _locked(folder: str) -> str:
-    """Return who holds dpkg's lock, or nothing: the same question dpkg asks."""
+    """Describe the process that holds one of dpkg's locks; empty if none does."""
     return holder(Path(folder, "lock-frontend")) or holder(Path(folder, "lock"))
 
 
 def holder(path: str | Path) -> str:
-    """Return who holds a package manager's lock, the file ``path``, and what to do; or nothing."""
+    """Describe the process that holds the lock file ``path``, and how to wait; empty if free."""
     if not Path(path).exists():
         return ""
     with files.reading(path) as stream:
@@ -127,7 +127,7 @@ def holder(path: str | Path) -> str:
 
 
 def managed_by(name: str, process: int | str) -> str:
-    """Say that the program ``name`` is at work, and how to wait for it: killing it does harm."""
+    """Return a message that ``name`` holds the package lock, and how to wait: killing it harms."""
     return (
         f"{name} (process {process}) holds the package manager lock; to wait until it exits: tail "
         f"--pid={process} -f /dev/null"
@@ -135,9 +135,9 @@ def managed_by(name: str, process: int | str) -> str:
 
 
 def refuse_unavailable(runner: Runner, family: str, required: Sequence[str]) -> None:
-    """Raise KvmhaError when no repository of a host of Debian's or Red Hat's family has a package.
+    """Raise KvmhaError if a ``required`` package is in no apt or dnf repository of this host.
 
-    Installs nothing; fetches the lists of the repositories, as the installation does.
+    Installs nothing, but refreshes the package lists, as the installation does.
     """
     if family == "Debian":
         runner.run(["apt-get", "update"], ok=None, timeout=120)
@@ -161,9 +161,9 @@ def refuse_unavailable(runner: Runner, family: str, required: Sequence[str]) -> 
 
 
 def channels_hint(content: str) -> str:
-    """Return how a host gets ``content`` from SUSE Multi-Linux Manager; empty where that is not.
+    """Return a hint to add the channels for ``content`` in SUSE Multi-Linux Manager.
 
-    The server switches off all other repositories of its hosts.
+    Empty if no such server manages this host. The server disables all other repositories.
     """
     if not any(any(Path(folder).glob("susemanager:channels.*")) for folder in _REPOSITORIES):
         return ""
@@ -174,7 +174,7 @@ def channels_hint(content: str) -> str:
 
 
 def refuse_if_missing(required: set[str], present: set[str]) -> None:
-    """Raise KvmhaError when packages are missing although the package manager reported none."""
+    """Raise KvmhaError if ``required`` packages are still missing after the installation."""
     missing = sorted(required - present)
     if missing:
         raise KvmhaError(

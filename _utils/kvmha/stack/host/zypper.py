@@ -1,6 +1,6 @@
-"""Installing and updating packages on SUSE: zypper's errors, each with a next step.
+"""Prepares package installations and updates on SUSE, and adds hints to zypper's errors.
 
-Salt's own module waits for a locked package manager for ever, and repeats zypper's output.
+Salt's own module waits indefinitely for a locked package manager, and repeats zypper's output.
 """
 
 from __future__ import annotations
@@ -25,8 +25,8 @@ TRANSACTIONAL = "/usr/sbin/transactional-update"
 LOCKS = "/etc/zypp/locks"
 _ZYPPER = ("zypper", "--non-interactive")
 _INSTALL = ("install", "--dry-run", "--auto-agree-with-licenses", "--name")
-# zypper(8), EXIT CODES: 100 to 103 are news, 106 and 107 warnings, as of a repository that was
-# skipped; 7 is a lock.
+# zypper(8), EXIT CODES: 100 to 103 are informational; 106 and 107 are warnings, such as for a
+# skipped repository; 7 means locked.
 _FINE, _LOCKED = (0, 100, 101, 102, 103, 106, 107), 7
 _WARNINGS = {
     106: ("it skipped a repository that it cannot read", "find it with `zypper refresh`"),
@@ -43,7 +43,7 @@ _NO_PROGRAMS = re.compile(r"debug|source", re.IGNORECASE)
 
 
 def refuse_immutable() -> None:
-    """Raise KvmhaError on a host whose /usr changes only with a new snapshot."""
+    """Raise KvmhaError on a transactional host, whose /usr is read-only."""
     if Path(TRANSACTIONAL).exists() and os.statvfs("/usr").f_flag & os.ST_RDONLY:
         raise KvmhaError(
             "this host is immutable, but kvmha must write its resource agents to /usr/lib/ocf",
@@ -52,7 +52,7 @@ def refuse_immutable() -> None:
 
 
 def refresh_for_updates(runner: Runner, seconds: float) -> None:
-    """Refresh the repositories; raise KvmhaError if the updates of one would be missed."""
+    """Refresh the repositories; raise KvmhaError if one fails, since updates would be missed."""
     refreshed = _refresh(runner, min(seconds, 600), seconds)
     if refreshed.returncode:
         cause = ", ".join(_UNREADABLE.findall(refreshed.output)) or refreshed.output
@@ -62,7 +62,7 @@ def refresh_for_updates(runner: Runner, seconds: float) -> None:
 
 @contextmanager
 def explaining_warnings() -> Iterator[None]:
-    """Explain the warnings of zypper, for which ``pkg.upgrade`` raises as if it had failed."""
+    """Turn zypper's warnings, which ``pkg.upgrade`` raises as failures, into a clear KvmhaError."""
     try:
         yield
     except Exception as error:  # Salt's CommandExecutionError: the library loads without Salt
@@ -79,11 +79,11 @@ def explaining_warnings() -> Iterator[None]:
 def prepare(
     runner: Runner, missing: Sequence[str], *, timeout: float = 600.0, refresh: float = 1800.0
 ) -> list[str]:
-    """Refresh the repositories; raise KvmhaError where zypper could not install ``missing``.
+    """Refresh the repositories; raise KvmhaError if a dry run cannot install ``missing``.
 
-    Installs nothing. Waits up to ``timeout`` seconds for another package manager, and ``refresh``
-    for the repositories. One that cannot be read is no error where the others have all packages.
-    Returns notes for the plan.
+    Waits up to ``timeout`` seconds for another package manager, and ``refresh`` seconds for the
+    refresh. An unreadable repository is not an error if the others have all packages. Returns notes
+    for the plan.
     """
     refreshed = _refresh(runner, timeout, refresh)
     tried = runner.run([*_ZYPPER, "--no-refresh", *_INSTALL, *missing], ok=None, timeout=600)
@@ -131,11 +131,11 @@ def _explained(runner: Runner, missing: Sequence[str], refreshed: str, tried: st
     if unreadable := _UNREADABLE.findall(refreshed):
         message += f"; unreadable repositories: {', '.join(unreadable)}"
         return KvmhaError(message, hint="zypper refresh")
-    return KvmhaError(message, hint=_next_repository(runner))
+    return KvmhaError(message, hint=_repository_hint(runner))
 
 
-def _next_repository(runner: Runner) -> str:
-    """Return how this host gets the repository of the cluster's packages."""
+def _repository_hint(runner: Runner) -> str:
+    """Return a hint on how to enable the repository with the cluster's packages on this host."""
     if by_server := channels_hint("the High Availability extension"):
         return by_server
     listed = runner.run([*_ZYPPER, "--xmlout", "repos"], ok=None).stdout

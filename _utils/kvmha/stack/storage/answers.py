@@ -1,11 +1,13 @@
-"""Does a mounted filesystem answer? A read and a lock there tell, with a deadline.
+"""Tests whether a mounted filesystem responds, by a read and a lock with a timeout.
 
-Where a disk is gone or the lock manager waits, whoever touches a file waits in the kernel, and no
-signal ends that. So a program of its own does it, and is left behind if need be: one for each
-filesystem, since it keeps a lock until it ends. What reads files there asks here first.
+If a disk is gone or the lock manager is blocked, any file access hangs in the kernel, and no signal
+ends that. So the test runs in a child process, which is abandoned if it hangs. There is at most one
+for each filesystem, since it holds a lock until it ends. Code that reads files there calls this
+test first.
 
-The read bypasses the page cache. All nodes lock the same file, so the lock manager has to answer as
-well. Only the first test writes: while an array refuses writes, one makes OCFS2 reset the host.
+The read bypasses the page cache. All nodes lock the same file, so the lock manager has to respond
+as well. Only the first test writes: while an array refuses writes, a write makes OCFS2 reset the
+host.
 """
 
 from __future__ import annotations
@@ -24,12 +26,12 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
 from kvmha.stack.host import host
 
-FOLDER = ".kvmha"  # of ours, on each filesystem
+FOLDER = ".kvmha"  # kvmha's directory on each filesystem
 _SHARE = 0.7  # of the time for a check; the rest is for the read that follows
 _LOCKS = Path("/run/kvmha")
-_FRESH = 1.0  # seconds for which an answer serves what this process reads next
-_MOMENT = 0.5  # seconds in which whoever took the lock has set its time, or given it back
-_answered: dict[str, float] = {}  # mount point -> when it last did
+_FRESH = 1.0  # seconds for which this process reuses a successful test
+_MOMENT = 0.5  # seconds for a new holder of the lock to update its mtime, or to release it
+_answered: dict[str, float] = {}  # mount point -> when it last responded
 # The shell itself touches nothing there, so that it can be ended.
 _TEST = """\
 if ! env test -s "$1/answers"; then
@@ -43,15 +45,18 @@ flock "$1/answers" true
 
 
 def before_reading(spec: ClusterSpec, filesystem: Filesystem) -> None:
-    """Call ``require`` so that a read after it still ends within ``deadlines.check``."""
+    """Raise KvmhaError unless ``filesystem`` responds early enough within ``deadlines.check``.
+
+    The rest of that time is left for the caller's read.
+    """
     require(filesystem, _SHARE * spec.deadlines.check.total_seconds())
 
 
 def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> None:
-    """Raise KvmhaError unless ``filesystem`` answers within ``seconds``, or nothing is mounted.
+    """Raise KvmhaError if ``filesystem`` is mounted but does not respond within ``seconds``.
 
-    What is mounted has to be of its type. ``light`` makes no test: it tells where an
-    earlier test still waits.
+    Also raises if another filesystem type is mounted there. ``light`` starts no test, and only
+    detects an earlier test that still hangs.
     """
     mounted = host.type_at(filesystem.mount)
     if not mounted:
@@ -62,30 +67,30 @@ def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> N
     files.make_folder(_LOCKS)
     with files.opened(_LOCKS / f"answers-{filesystem.name}", "append") as lock:
         handle = lock.fileno()
-        while not _taken(handle):
+        while not _try_lock(handle):
             overdue = time.time() > os.fstat(handle).st_mtime + seconds
             if time.monotonic() > began + (_MOMENT if overdue else seconds):
-                raise _silent(handle)
+                raise _no_response(handle)
             pause(0.05)
         if not light and time.monotonic() > _answered.get(filesystem.mount, -_FRESH) + _FRESH:
             _test(filesystem, began + seconds - time.monotonic(), handle)
 
 
 def _test(filesystem: Filesystem, seconds: float, lock: int) -> None:
-    """Read and lock; the program keeps ``lock``, whose time is when the last one began."""
+    """Read and lock the test file in a child that inherits ``lock``, whose mtime is the start."""
     os.utime(lock)
     command = ["sh", "-c", _TEST, "sh", f"{filesystem.mount}/{FOLDER}"]
     try:
         Runner().run(command, timeout=max(seconds, 0.1), descriptors=[lock])
     except CommandFailed as error:
         if error.returncode is None:
-            raise _silent(lock) from None
+            raise _no_response(lock) from None
         raise KvmhaError(error.output) from None
     _answered[filesystem.mount] = time.monotonic()
 
 
-def _taken(handle: int) -> bool:
-    """Take the lock if it is free; tell whether it was."""
+def _try_lock(handle: int) -> bool:
+    """Take the file lock without blocking; return False if another process holds it."""
     try:
         fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
@@ -93,5 +98,5 @@ def _taken(handle: int) -> bool:
     return True
 
 
-def _silent(lock: int) -> KvmhaError:
+def _no_response(lock: int) -> KvmhaError:
     return KvmhaError(f"no response since {utc(os.fstat(lock).st_mtime)}")

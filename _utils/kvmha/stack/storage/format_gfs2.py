@@ -1,7 +1,7 @@
-"""What is on a disk that carries GFS2, read from its own structures (linux/gfs2_ondisk.h).
+"""Parses GFS2's on-disk structures (linux/gfs2_ondisk.h).
 
-No program tells it of a volume that is mounted elsewhere without taking its locks. All numbers
-are big-endian. mkfs.gfs2 writes the superblock at its very end, so a volume that has one is whole.
+No tool reports this data for a volume that is mounted elsewhere without taking its locks. All
+numbers are big-endian. mkfs.gfs2 writes the superblock last, so a volume that has one is complete.
 """
 
 from __future__ import annotations
@@ -38,10 +38,10 @@ class Volume:
 
 
 def read(reader: Reader) -> Volume | None:
-    """Return the volume that ``reader`` reads; None where there is none.
+    """Read a GFS2 volume's metadata through ``reader``; return None if the disk has no GFS2.
 
-    The journals are the entries of the folder ``jindex`` in the master folder, without the
-    two that every folder has. Raises ValueError when the master folder cannot be read.
+    The journal count is the number of entries in the directory ``jindex``, without ``.`` and
+    ``..``. Raises ValueError if the master directory cannot be read.
     """
     sb = reader(SUPERBLOCK, LENGTH)
     if not _is_superblock(sb):
@@ -83,7 +83,7 @@ def _system_inode(reader: Reader, sb: bytes, name: bytes) -> bytes:
 
 
 def _number_in_file(reader: Reader, inode: bytes, at: int, length: int) -> int:
-    """Follow the tree of block pointers; a file without height has its data in the inode."""
+    """Read the integer at offset ``at`` of a file; with height 0, the data is in the inode."""
     size, data, height = len(inode), inode[_HEADER:], _number(inode, _HEIGHT, 2)
     if height > _HIGHEST:
         raise ValueError(f"a GFS2 system file has an invalid height of {height}")

@@ -1,4 +1,4 @@
-"""Looking at a disk before a filesystem is made on it, and making it."""
+"""Inspects a disk and creates a filesystem on it: the steps common to all filesystem types."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Volume = TypeVar("Volume")
 
 
 def filesystem(spec: HasStorage, name: str) -> Filesystem:
-    """Return the filesystem that is called ``name``; raise KvmhaError naming those there are."""
+    """Return the pillar's filesystem ``name``; raise KvmhaError if it is unknown."""
     for item in spec.storage.filesystems:
         if item.name == name:
             return item
@@ -40,7 +40,10 @@ def of_kind(spec: HasStorage, name: str, kinds: Sequence[str]) -> Filesystem:
 
 
 def to_make(spec: HasStorage, name: str, kinds: Sequence[str]) -> Filesystem:
-    """Return what ``of_kind`` does; raise Refused where its disk has another use as well."""
+    """Return the filesystem ``name`` to format; raise Refused if its disk has another use.
+
+    Raises KvmhaError unless its type is one of ``kinds``.
+    """
     item = of_kind(spec, name, kinds)
     owners.refuse_doubled(spec, item.device)
     return item
@@ -52,10 +55,10 @@ def status(
     inspect: Callable[[str], Volume | None],
     describe: Callable[[Filesystem, Volume], dict[str, Any]],
 ) -> dict[str, dict[str, Any]]:
-    """Return what every filesystem of type ``kind`` is like, seen from this node.
+    """Return the status of each filesystem of type ``kind``, as seen from this node.
 
-    Name -> device, formatted, mounted (here), error, and what ``describe`` tells of the volume that
-    ``inspect`` finds on the device.
+    Maps each name to device, formatted, mounted (here) and error, plus the keys that ``describe``
+    returns for the volume that ``inspect`` finds on the device.
     """
     statuses = {}
     for item in (item for item in spec.storage.filesystems if item.type == kind):
@@ -77,7 +80,7 @@ def status(
 
 
 def observe(runner: Runner, device: str) -> storage_desired.ObservedDisk:
-    """Return what ``device`` carries, and who uses it on this node. Changes nothing."""
+    """Return the signatures and size of ``device``, and its use on this node. Changes nothing."""
     return storage_desired.ObservedDisk(
         signatures=blockdev.probe(runner, device),
         size=disk_io.size(device),
@@ -88,7 +91,10 @@ def observe(runner: Runner, device: str) -> storage_desired.ObservedDisk:
 
 
 def _note(device: str) -> Note:
-    """A GFS2 that has grown covers the place of the note, and a guest may have written there."""
+    """Read kvmha's progress note from ``device``, unless a grown GFS2 covers its offset.
+
+    A guest may have written there in that case.
+    """
     with suppress(ValueError):
         if format_gfs2.end(partial(disk_io.read, device)) > blockdev.note_offset(device):
             return NO_NOTE
@@ -105,10 +111,11 @@ def carry_out(
     observed: storage_desired.ObservedDisk,
     is_there: Callable[[], bool],
 ) -> None:
-    """Do what ``build.plan`` found by ``observed`` on ``disk``, which was taken before that.
+    """Apply ``todo``: wipe ``disk``, run ``mkfs``, and mark the disk with its owner.
 
-    Raises KvmhaError when the filesystem is not there then, StalePlan when somebody else wrote to
-    the disk since it was taken.
+    ``disk`` must have been held exclusively since before it was ``observed``. Raises KvmhaError if
+    ``is_there`` does not find the new filesystem, and StalePlan if another process wrote to the
+    disk meanwhile.
     """
     device = desired.filesystem.device
     if any(change.action is not Action.DELETE for change in todo.changes):
@@ -124,10 +131,10 @@ def carry_out(
 
 
 def make(runner: Runner, argv: Sequence[str]) -> None:
-    """Run mkfs, which ends with this run: the next one begins it again."""
+    """Run the mkfs command ``argv``. It ends if this run is killed; the next run starts over."""
     runner.follow(argv, lambda _: None, timeout=3600)
 
 
 def on_disk(argv: Sequence[str], device: str, disk: blockdev.Held) -> list[str]:
-    """Return a command for the disk that was taken, whatever ``device`` leads to by now."""
+    """Replace ``device`` in ``argv`` with the held disk's kernel name: a link could change."""
     return [disk.path if argument == device else argument for argument in argv]

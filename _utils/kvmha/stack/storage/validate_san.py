@@ -1,4 +1,4 @@
-"""Rules for what comes over the SAN: iSCSI targets and multipath."""
+"""Validation rules for iSCSI targets and multipath aliases."""
 
 from __future__ import annotations
 

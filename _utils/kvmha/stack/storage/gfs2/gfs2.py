@@ -20,15 +20,15 @@ _INSTALL = "install gfs2-utils"
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
-    """Return what is needed for filesystem ``name`` to be on its disk. Changes nothing."""
+    """Plan to create the GFS2 filesystem ``name``, or to add missing journals. Changes nothing."""
     filesystem = storage.to_make(spec, name, ("gfs2",))
     return desired.plan(spec, filesystem, _observe(runner, filesystem))
 
 
 def apply(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
-    """Make filesystem ``name``, or give it the journals it lacks. On one node for all.
+    """Create the GFS2 filesystem ``name``, or add missing journals. Run this on one node only.
 
-    Raises StalePlan when the plan is not the expected one.
+    Raises StalePlan if the plan's digest is not ``expect``.
     """
     filesystem = storage.to_make(spec, name, ("gfs2",))
     observed = _observe(runner, filesystem)
@@ -43,7 +43,7 @@ def apply(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = Non
 
 
 def _make(runner: Runner, spec: ClusterSpec, filesystem: Filesystem, planned: Plan) -> None:
-    """Make the volume, if it still is to be made once this run has the disk for itself."""
+    """Take the disk exclusively, check that the plan is unchanged, and create the filesystem."""
     with blockdev.held(filesystem.device) as disk:
         observed = _observe(runner, replace(filesystem, device=disk.path))
         todo = desired.plan(spec, filesystem, observed)
@@ -73,7 +73,7 @@ def inspect(device: str) -> Volume | None:
 
 
 def status(spec: ClusterSpec) -> dict[str, dict[str, Any]]:
-    """Return what every GFS2 is like, seen from this node.
+    """Return the status of each GFS2 filesystem, as seen from this node.
 
     Name -> {device, formatted, table, journals, mounted (here), error}.
     """

@@ -27,7 +27,7 @@ from kvmha.stack.storage.growth.format import Geometry
 
 
 def observe(runner: Runner, spec: ClusterSpec, *, foreseen: bool = False) -> list[Layer]:
-    """Return all layers, except those whose disk is missing."""
+    """Return the sizes of all physical volumes and filesystems, except those on missing disks."""
     layers: list[Layer] = []
     for group in spec.storage.volume_groups:
         layers += physical_volumes(runner, group, foreseen=foreseen)
@@ -41,7 +41,7 @@ def gains(spec: ClusterSpec, layers: Iterable[Layer]) -> dict[str, int]:
 
 
 def physical_volumes(runner: Runner, group: VolumeGroup, *, foreseen: bool) -> list[Layer]:
-    """Return the disks of ``group``; one that is not its member yet cannot grow."""
+    """Return the sizes of the disks of ``group``; a disk that is not a member yet cannot grow."""
     layers = [
         _sized(Layer(PHYSICAL_VOLUME, device, device, None, group.name), foreseen=foreseen)
         for device in filter(identity.number, group.devices)

@@ -1,4 +1,4 @@
-"""What a node needs to be logged in to its iSCSI targets, and what is still missing of it."""
+"""Compares a node's iSCSI records and sessions with the pillar, and plans the changes."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class Path:
 
     @property
     def where(self) -> str:
-        """Address and port, as a person reads them."""
+        """The portal as ``ADDRESS:PORT``, for messages."""
         return f"{self.address}:{self.port}"
 
     def __str__(self) -> str:
@@ -51,11 +51,11 @@ class Path:
 
 @immutable
 class Session:
-    """A session in the kernel, logged in or not, and what it carries.
+    """An iSCSI session in the kernel, logged in or not, and the kinds of disks on it.
 
-    ``timeout`` is the file of its replacement timeout, and ``seconds`` the value in force.
+    ``timeout`` is the sysfs file of its replacement timeout, and ``seconds`` the current value.
     ``retries`` has the value of each disk's file ``max_retries``. ``data`` are the pillar's data
-    disks that are on it without multipath.
+    disks that use this session without multipath.
     """
 
     timeout: str
@@ -68,11 +68,11 @@ class Session:
 
 @immutable
 class Observed:
-    """What there is on a node.
+    """The current iSCSI state of a node.
 
-    ``initiator`` is None where it has no name yet. ``records`` are the texts of the files that
-    open-iscsi keeps of a path, by their names; ``sessions`` the paths that are logged in.
-    Neither is shown as a whole: records hold passwords.
+    ``initiator`` is None if the node has no initiator name yet. ``records`` has open-iscsi's node
+    records for each path, as {file name: text}; ``sessions`` has the paths that are logged in.
+    Neither is shown in full: records hold passwords.
     """
 
     initiator: str | None = None
@@ -83,7 +83,7 @@ class Observed:
 
     @property
     def digest(self) -> str:
-        """What identifies all that was observed."""
+        """A hash of the initiator name, records and sessions, to detect a stale plan."""
         parts = [self.initiator, sorted((p, sorted(t.items())) for p, t in self.records.items())]
         return fingerprint([*parts, sorted(self.sessions)])
 
@@ -94,16 +94,16 @@ def paths_of(target: IscsiTarget) -> list[Path]:
 
 
 def initiator(spec: ClusterSpec, node: str) -> str:
-    """Return the initiator name of ``node``, empty where it keeps its own."""
+    """Return the desired initiator name of ``node``; empty if it keeps its existing name."""
     prefix = spec.storage.iscsi.initiator_prefix
     return f"{prefix}:{node}".lower() if prefix else ""
 
 
 def replacement(target: IscsiTarget, session: Session | None) -> str:
-    """Return the seconds after which a lost path fails its requests; empty if multipathd sets them.
+    """Return the desired replacement timeout in seconds; empty if multipathd sets it.
 
-    Where multipath takes over, and for SBD, that is soon. A data disk with a single path waits
-    without a limit (open-iscsi's README, 8.1 and 8.2), also beside an SBD disk.
+    The timeout is short with multipath, and for SBD. A data disk with a single path waits
+    indefinitely (open-iscsi's README, 8.1 and 8.2), even if an SBD disk shares the session.
     """
     if target.replacement_timeout is not None:
         return str(target.replacement_timeout // SECOND)
@@ -126,7 +126,7 @@ def rules(spec: ClusterSpec) -> str:
 
 
 def live_values(spec: ClusterSpec, observed: Observed) -> Iterator[tuple[Change, str, str]]:
-    """Yield what the running sessions take at once: the change, a file in sysfs, and its value."""
+    """Yield the changes to apply to running sessions, each with its sysfs file and value."""
     for target in spec.storage.iscsi.targets:
         for path in paths_of(target):
             if not (session := observed.running.get(path)) or path not in observed.sessions:
@@ -165,7 +165,7 @@ def record(
 
 
 def refuse_missing(spec: ClusterSpec, secrets: Mapping[str, str]) -> None:
-    """Raise KvmhaError that names every password the pillar does not bring."""
+    """Raise KvmhaError listing every CHAP password that is missing from ``secrets``."""
     missing = [
         f"storage.iscsi.targets[{index}].{name}: kvmha_secrets has no {key!r}"
         for index, target in enumerate(spec.storage.iscsi.targets)
@@ -178,11 +178,11 @@ def refuse_missing(spec: ClusterSpec, secrets: Mapping[str, str]) -> None:
 
 
 def plan(spec: ClusterSpec, node: str, secrets: Mapping[str, str], observed: Observed) -> Plan:
-    """Return what makes ``node`` logged in to every target of the pillar.
+    """Plan the changes that log ``node`` in to every iSCSI target in the pillar.
 
-    Records and sessions of other targets are not looked at. Passwords are not
-    shown. A path that is logged in takes its replacement timeout at once, and other settings at
-    its next login; it is not logged out for that.
+    Records and sessions of other targets are ignored. Passwords are not shown. An active session
+    gets a new replacement timeout at once, and other settings at its next login; it is not logged
+    out for that.
     """
     refuse_missing(spec, secrets)
     changes = list(_initiator(spec, node, observed))
@@ -220,7 +220,7 @@ def _refuse_mixed(target: IscsiTarget, path: Path, session: Session | None) -> N
 def edited(
     spec: ClusterSpec, secrets: Mapping[str, str], observed: Observed
 ) -> Iterator[tuple[str, str]]:
-    """Yield name and new text of every record file that is not as it must be."""
+    """Yield the file name and new text of every node record that differs from the pillar."""
     for target in spec.storage.iscsi.targets:
         for path in paths_of(target):
             desired = record(target, secrets, observed.running.get(path))
@@ -231,7 +231,7 @@ def edited(
 
 
 def portals_of(texts: Collection[str]) -> set[tuple[str, int]]:
-    """Return address and port of each portal; raise KvmhaError where a text is none."""
+    """Parse ``texts`` into (address, port) pairs; raise KvmhaError for an invalid portal."""
     try:
         return {portal(text) for text in texts}
     except ValueError as error:
@@ -241,9 +241,9 @@ def portals_of(texts: Collection[str]) -> set[tuple[str, int]]:
 def plan_out(
     iqn: str, portals: Collection[str], observed: Observed, users: Mapping[Path, Collection[str]]
 ) -> Plan:
-    """Return what makes a node forget target ``iqn``, or only the paths over ``portals``.
+    """Plan to log out of the target ``iqn`` and delete its records, optionally only on ``portals``.
 
-    ``users`` are those who use a disk that would vanish, by path: such a path is refused.
+    ``users`` lists, for each path, the users of disks that would vanish. Raises Refused for those.
     """
     chosen = portals_of(portals)
     known = {*observed.records, *observed.sessions}

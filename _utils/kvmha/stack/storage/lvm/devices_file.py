@@ -15,7 +15,7 @@ _LISTED = re.compile(r"^\s*Device (/\S+) IDTYPE=", re.MULTILINE)
 
 
 def plan(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return the disks of the pillar's volume groups that this node has to list."""
+    """Plan to add the missing disks of the pillar's volume groups to LVM's devices file."""
     changes = (
         Change(Action.CREATE, f"lvmdevices:{disk}", None, "listed")
         for disk in _unlisted(runner, spec)
@@ -24,7 +24,7 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
 
 
 def apply(runner: Runner, spec: ClusterSpec) -> None:
-    """List these disks. That writes nothing to them."""
+    """Add the missing disks to LVM's devices file. Nothing is written to the disks."""
     for disk in _unlisted(runner, spec):
         runner.run(["lvm", "lvmdevices", "--adddev", os.path.realpath(disk)])
 

@@ -1,4 +1,4 @@
-"""Volume groups of the cluster, through LVM's own commands."""
+"""Creates, extends and removes the cluster's volume groups and volumes with LVM commands."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ from kvmha.stack.storage.lvm.format_report import Report
 
 UNREAD = Report()
 _LONG = 600.0  # seconds: a command waits for DLM to recover from a node's death
-# lvm2's words for a lock that another host holds (lib/locking/lvmlockd.c).
+# lvm2's messages for a lock that another host holds (lib/locking/lvmlockd.c).
 _LOCKED = ("LV locked by other host", "VG locked by other host", "Failed to lock logical volume")
 
 
 def group(spec: ClusterSpec, name: str) -> VolumeGroup:
-    """Return the volume group called ``name``; raise KvmhaError naming those there are."""
+    """Return the pillar's volume group ``name``; raise KvmhaError if it is unknown."""
     for vg in spec.storage.volume_groups:
         if vg.name == name:
             return vg
@@ -49,7 +49,7 @@ def group(spec: ClusterSpec, name: str) -> VolumeGroup:
 
 
 def volume(spec: ClusterSpec, name: str) -> LogicalVolume:
-    """Return the volume ``vg/lv``, to be there or to go; raise KvmhaError naming all there are."""
+    """Return the pillar's volume ``vg/lv``, present or absent; raise KvmhaError if unknown."""
     for lv in volumes(spec):
         if lv.name == name:
             return lv
@@ -58,7 +58,7 @@ def volume(spec: ClusterSpec, name: str) -> LogicalVolume:
 
 
 def plan_group(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
-    """Return what is needed for the group called ``name`` to be on its disks."""
+    """Plan to create the volume group ``name``, or to add missing disks to it."""
     desired = group(spec, name)
     disk_owners.refuse_doubled(spec, *desired.devices)
     report = foresee(runner)
@@ -72,7 +72,7 @@ def plan_group(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
 
 
 def apply_group(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
-    """Make or extend the group called ``name``. To be run on one node, for the whole cluster.
+    """Create or extend the volume group ``name``. Run this on one node, for the whole cluster.
 
     The locking daemon has to run on this node. Other nodes learn of a new group when
     LVM-activate starts there: it starts the group's lockspace first. Raises StalePlan.
@@ -105,15 +105,15 @@ def apply_group(runner: Runner, spec: ClusterSpec, name: str, expect: str | None
 
 
 def resize_physical_volume(runner: Runner, spec: ClusterSpec, name: str, device: str) -> None:
-    """Give the group ``name`` all of its enlarged ``device``. Every node must see that size."""
+    """Run pvresize on the enlarged ``device`` of group ``name``. All nodes must see its size."""
     start_locks(runner, spec, name)
     _change(runner, ["pvresize", os.path.realpath(device)])
 
 
 def plan_volume(runner: Runner, spec: ClusterSpec, name: str, *, foreseen: bool = True) -> Plan:
-    """Return what is needed for the volume ``vg/lv`` to be there in its size.
+    """Plan to create the logical volume ``vg/lv``, or to extend it to the pillar's size.
 
-    ``foreseen`` counts on the room of enlarged disks, which a deployment adds first.
+    ``foreseen`` includes the free space from enlarged disks, which a deployment adds first.
     """
     desired = volume(spec, name)
     group = _group_of(runner, foresee(runner), desired, foreseen=foreseen)
@@ -139,12 +139,11 @@ def _has_existed(runner: Runner, spec: ClusterSpec, desired: LogicalVolume) -> b
 
 
 def apply_volume(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
-    """Make the volume, or let it grow. To be run on one node, for the whole cluster.
+    """Create or extend the logical volume ``name``. Run this on one node, for the whole cluster.
 
-    A new volume is emptied of what its extents carried for others before, and is left active on
-    this node, in the mode it is to have, for who fills or formats it. A run that ends in between
-    leaves a tag, by which the next one empties it, unless somebody has used it since: then Refused
-    is raised. Raises StalePlan.
+    A new volume is wiped of old data, and is left active on this node in its configured mode, ready
+    to be filled or formatted. An interrupted run leaves an LVM tag, so that the next run wipes the
+    volume; that run raises Refused if the volume was used meanwhile. Raises StalePlan.
     """
     desired = volume(spec, name)
     plan = plan_volume(runner, spec, name, foreseen=False)
@@ -178,12 +177,12 @@ def refuse_written(runner: Runner, device: str, name: str) -> None:
 
 
 def plan_held(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return what this node must do for the volumes it has active to have their size here."""
+    """Plan to extend or refresh the volumes that are active on this node to their desired size."""
     return Plan.joined(plan for _, plan in _held_plans(runner, spec, foreseen=True))
 
 
 def apply_held(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> Plan:
-    """Let exclusive volumes of this node grow, and refresh shared ones. Raises StalePlan."""
+    """Extend this node's active exclusive volumes, and refresh shared ones. Raises StalePlan."""
     listed = _held_plans(runner, spec, foreseen=False)
     joined = Plan.joined(plan for _, plan in listed)
     joined.refuse_stale(expect)
@@ -195,7 +194,7 @@ def apply_held(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> 
 
 
 def plan_removal(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
-    """Return what it takes for the volume ``vg/lv`` to be gone, its resource first."""
+    """Plan to remove the Pacemaker resource of the volume ``vg/lv``, and then the volume."""
     desired = volume(spec, name)
     resource = Plan()
     if pacemaker.query(runner) is not None:
@@ -207,10 +206,10 @@ def plan_removal(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
 
 
 def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | None = None) -> Plan:
-    """Take the volume's resource out of the cluster, wait for that, and remove the volume.
+    """Stop and delete the volume's Pacemaker resource, then remove the volume.
 
-    Not while any node has it active in spite of that: its lock cannot be had then. Raises
-    StalePlan, and Refused where it is active or a resource needs it.
+    Raises StalePlan, and Refused if a resource needs the volume, or if a node still has it active
+    and so holds its lock.
     """
     desired = volume(spec, name)
     if desired.present:
@@ -224,7 +223,7 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
         clone, primitive = resources(desired)
         removal.stop(runner, clone if desired.shared else primitive)
         apply.apply(runner, without(resources(desired)))
-        # That took its time: the name has to lead to the same volume still.
+        # That took a while: check that the name still refers to the same volume.
         lvm_desired.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)
     if any(change.address.startswith("lv:") for change in plan.changes):
         start_locks(runner, spec, desired.group.name)
@@ -238,20 +237,20 @@ def read(runner: Runner) -> Report:
 
 
 def foresee(runner: Runner) -> Report:
-    """Return what ``read`` does, or UNREAD where lvm2 is yet to be installed: for plans alone."""
+    """Return LVM's groups and volumes, or UNREAD if lvm2 is not installed yet. For plans only."""
     done = runner.attempt(format_report.COMMAND, ok=(0,))
     return format_report.parse(done.stdout) if done else UNREAD
 
 
 def start_locks(runner: Runner, spec: HasStorage, name: str) -> None:
-    """Take part in the locking of a group; nothing if this node does already."""
+    """Start the lvmlockd lockspace of the volume group ``name``, unless it is already started."""
     if spec.storage.lvm.backend == LVMLOCKD:
         _change(runner, ["vgchange", "--lockstart", name])
 
 
 @contextmanager
 def active(runner: Runner, spec: HasStorage, volumes: Iterable[str]) -> Iterator[None]:
-    """Hold ``volumes`` (``group/volume``) active, here alone, while they are written.
+    """Activate ``volumes`` (``group/volume``) exclusively on this node for the ``with`` block.
 
     Those that were active before stay so. Raises CommandFailed when another node has one.
     """
@@ -270,7 +269,7 @@ def active(runner: Runner, spec: HasStorage, volumes: Iterable[str]) -> Iterator
 
 
 def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
-    """Return what of the pillar's groups and volumes this node sees.
+    """Return the status of the pillar's volume groups and volumes, as seen from this node.
 
     Keys: ``backend``, ``groups`` {name: {there, lock, devices, free, missing}} and ``volumes``
     {vg/lv: {there, access, size, active, open, locked, path}}; sizes are bytes, ``locked`` is
@@ -299,7 +298,7 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
 
 
 def held(runner: Runner) -> dict[str, str]:
-    """Return uuid of a volume -> ``ex`` or ``sh``: the locks that this node holds."""
+    """Return the lvmlockd locks that this node holds, as {volume UUID: ``ex`` or ``sh``}."""
     done = runner.run(["lvmlockctl", "--info"], ok=None)
     return format_report.locks(done.stdout) if done.returncode == 0 else {}
 
@@ -350,7 +349,7 @@ def _disks(
     report: Report,
     taken: Mapping[str, blockdev.Held] | None = None,
 ) -> dict[str, lvm_desired.ObservedDisk]:
-    """Return what is on the disks of ``desired``; those ``taken`` are read, not their names."""
+    """Inspect the disks of the group ``desired``; those in ``taken`` by their kernel names."""
     owners = {os.path.realpath(name): (name, "") for name in report.idle}
     for vg in report.groups:
         owners.update({os.path.realpath(name): (name, vg.name) for name in vg.devices})
@@ -383,7 +382,7 @@ def _observe_group(
 
 
 def _active_on(runner: Runner, desired: LogicalVolume) -> list[str]:
-    """Return where Pacemaker has the resource of a volume."""
+    """Return the nodes on which the volume's Pacemaker resource is active."""
     listed = pacemaker.status(runner)["resources"]
     return [
         node

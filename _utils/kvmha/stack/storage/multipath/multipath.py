@@ -36,7 +36,7 @@ _COMPLAINT = re.compile(r"multipath\.conf.*line \d+.*", re.IGNORECASE)
 
 
 def plan(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Return what makes multipath run here as the pillar says.
+    """Plan the changes to multipath's configuration, WWID list, service and initrd on this node.
 
     Without ``storage.multipath``, only the host's existing maps of the cluster's disks count.
     Raises KvmhaError for an alias that the blacklist hides, unless an exception can be added, and
@@ -62,9 +62,9 @@ def plan(runner: Runner, spec: ClusterSpec) -> Plan:
 
 
 def apply(runner: Runner, spec: ClusterSpec, todo: Plan) -> None:
-    """Do what ``plan`` said: write the file, have multipath read it, start the daemon.
+    """Apply the plan ``todo``: write multipath.conf, reload it, and start multipathd.
 
-    Raises KvmhaError, the old file back in its place, where multipath does not know a word.
+    Raises KvmhaError, and restores the old file, if multipath rejects an option.
     """
     addresses = [change.address for change in todo.changes]
     if any(address.startswith("multipath.conf:") for address in addresses):
@@ -84,7 +84,7 @@ def _maps_below(spec: ClusterSpec) -> dict[str, list[str]]:
 
 
 def _unknown_wwids(spec: ClusterSpec, text: str) -> list[Change]:
-    """Return the entries for multipath's list of WWIDs, which gives a single path its map."""
+    """Plan the missing entries of multipath's wwids file, which gives a single path its map."""
     path = multipath_format.Conf(text).defaults().get("wwids_file", _WWIDS)
     known = (files.read(Path(path).resolve()) or "").splitlines()
     return [
@@ -130,7 +130,7 @@ def disk_paths(root: Path = Path("/")) -> dict[str, list[DiskPath]]:
 
 
 def plan_absent(alias: str) -> Plan:
-    """Return what takes the name ``alias`` from its disk; the disk keeps its WWID for a name."""
+    """Plan to remove ``alias`` from multipath.conf; the map is then named by its WWID."""
     text = files.read(CONF) or ""
     named = [wwid for wwid, name in multipath_format.Conf(text).aliases().items() if name == alias]
     changes = [
@@ -144,15 +144,15 @@ def plan_absent(alias: str) -> Plan:
 
 
 def apply_absent(runner: Runner, alias: str) -> None:
-    """Do what ``plan_absent`` said."""
+    """Remove ``alias`` from multipath.conf, reload multipathd, and update the initrd."""
     write(runner, multipath_format.without(files.read(CONF) or "", alias))
     initrd.apply(runner, initrd.plan(is_changing=True))
 
 
 def write(runner: Runner, text: str) -> None:
-    """Make ``text`` the configuration, or none of it where multipath complains of a new line.
+    """Write ``text`` to multipath.conf and reload; roll back if multipath reports a new error.
 
-    Lines that it has complained of before, such as options of an older release, are not ours.
+    Errors that it reported before, such as options of an older release, are ignored.
     """
     before, known = files.read(CONF), _complaints(runner)
     files.write(CONF, text)
@@ -183,7 +183,7 @@ def _complaints(runner: Runner) -> dict[str, str]:
 
 
 def maps(runner: Runner) -> dict[str, dict[str, str]]:
-    """Return map -> ``wwid``, ``paths`` and those of them that are ``active``, as text."""
+    """Return each multipath map's ``wwid`` and its number of ``active`` paths, as strings."""
     output = runner.run(["multipathd", "show", "maps", "raw", "format", "%n|%w|%N"], ok=None).stdout
     rows = (line.split("|") for line in output.splitlines() if line.count("|") == 2)
     return {name.strip(): {"wwid": w.strip(), "active": n.strip()} for name, w, n in rows}

@@ -1,4 +1,4 @@
-"""What OCFS2's classic cluster stack needs on a node, and what is still missing of it."""
+"""Plans a node's configuration of o2cb, the classic cluster stack of OCFS2."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ SETTINGS = {
 
 @immutable
 class ObservedFiles:
-    """What was observed of the files of a node; None where there is none."""
+    """The contents of a node's o2cb files (None if missing), and whether o2cb is enabled."""
 
     conf: str | None
     config: str | None
@@ -41,11 +41,11 @@ class ObservedFiles:
 
 @immutable
 class ObservedKernel:
-    """What was observed of the kernel of a node.
+    """The o2cb state in a node's kernel.
 
-    ``nodes`` are the members that it knows, by name; empty while the cluster is not
-    registered. ``settings`` are by the names of SETTINGS. ``regions`` counts the disks it beats
-    on, one for each mounted volume; ``mounts`` are the mount points of OCFS2.
+    ``nodes`` are the known members, by name; empty while the cluster is not registered.
+    ``settings`` has the keys of SETTINGS. ``regions`` counts the heartbeat regions, one for each
+    mounted volume; ``mounts`` are the OCFS2 mount points.
     """
 
     stack: str
@@ -58,7 +58,7 @@ class ObservedKernel:
 
 
 def cluster(spec: HasStorage) -> format_o2cb.DesiredCluster:
-    """Return the cluster as cluster.conf should say it: addresses are those of link 0."""
+    """Return the desired contents of cluster.conf, with each node's address on link 0."""
     port = str(spec.storage.ocfs2.port)
     nodes = {
         node.name: {"ip_port": port, "ip_address": node.links[0], "number": str(node.id)}
@@ -76,17 +76,17 @@ def timeouts(spec: HasStorage) -> dict[str, str]:
 
 
 def settings(spec: HasStorage) -> dict[str, str]:
-    """Return the settings of the service; those not named are the user's."""
+    """Return the o2cb sysconfig settings that kvmha manages; the others are left to the user."""
     name = spec.cluster.name
     own = {"O2CB_ENABLED": "true", "O2CB_STACK": STACK, "O2CB_BOOTCLUSTER": name}
     return own | timeouts(spec)
 
 
 def plan_files(spec: HasStorage, observed: ObservedFiles, config: str) -> Plan:
-    """Return what makes the files of a node say the cluster, and its start at boot.
+    """Plan the changes to a node's o2cb files, and enable the service at boot.
 
-    ``config`` is the path of the service's settings. Safe at any time: what is in force in the
-    kernel is ``plan_online``'s.
+    ``config`` is the path of the sysconfig file. These changes are safe at any time: only
+    ``plan_online`` affects the running kernel.
     """
     changes = list(format_o2cb.diff(format_o2cb.parse(observed.conf or ""), cluster(spec)))
     changes += sysconfig.diff(config, observed.config, settings(spec))
@@ -100,11 +100,11 @@ def plan_files(spec: HasStorage, observed: ObservedFiles, config: str) -> Plan:
 
 
 def plan_online(spec: HasStorage, observed: ObservedKernel) -> Plan:
-    """Return what makes the kernel of a node a member of the cluster.
+    """Plan to bring the o2cb cluster online on a node, with the desired members and timeouts.
 
-    Timeouts cannot be changed while a volume is mounted: then a note tells what is in force.
-    Raises KvmhaError when the kernel runs another stack, or another cluster, with a volume
-    mounted: there is one at a time.
+    Timeouts cannot change while a volume is mounted: a note then reports the active values. Raises
+    KvmhaError if a volume is mounted with another stack or cluster, since the kernel runs only one
+    at a time.
     """
     _refuse_other(spec, observed)
     changes = []
@@ -134,7 +134,7 @@ def plan_online(spec: HasStorage, observed: ObservedKernel) -> Plan:
 
 
 def plan_absent(spec: HasStorage, files: ObservedFiles, observed: ObservedKernel) -> Plan:
-    """Return what takes a node out of the cluster, and the cluster off it.
+    """Plan to stop and disable o2cb on a node, and to remove the cluster from its files.
 
     Raises KvmhaError while a volume is mounted.
     """
