@@ -26,7 +26,7 @@ from kvmha.stack.pacemaker.cib import merge as cib_merge  # noqa: E402
 from kvmha.stack.pillar import load_part  # noqa: E402
 from kvmha.stack.resources import apply as resources  # noqa: E402
 from kvmha.stack.resources import desired as resources_desired  # noqa: E402 - the seconds of importing are measured
-from kvmha.stack.resources.agent_types import Typed  # noqa: E402
+from kvmha.stack.resources.agent_types import ParameterChecker  # noqa: E402
 
 IMPORTING = time.monotonic() - started
 
@@ -105,7 +105,7 @@ def existing(path: Path, runs: int) -> dict[str, Any]:
 def desired_cib(document: dict[str, Any], runner: Runner) -> cib.DesiredCib:
     """Return the desired CIB of the document, as the handler of the CIB builds it."""
     part = load_part(document)
-    types = Typed(Catalogue(runner), refuse=part.agents == "refuse")
+    types = ParameterChecker(Catalogue(runner), refuse=part.agents == "refuse")
     return resources_desired.of_words(part.cib, unmanaged=part.unmanaged, types=types)
 
 

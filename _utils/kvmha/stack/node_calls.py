@@ -43,7 +43,7 @@ AT_WORK = ("state.", "kvmha_job.act", "kvmha_maintenance.")
 class Minion:
     """A Salt minion, which need not be a node: its options, pillar, grains and functions.
 
-    ``digest`` is that of the master's document, if the master has sent one.
+    ``digest`` is the hash of the master's version of the ``kvmha`` pillar, if the master sent one.
     """
 
     runner: Runner = field(default_factory=Runner)
@@ -64,12 +64,12 @@ class Minion:
 
     @property
     def document(self) -> Mapping[str, Any]:
-        """The document in the minion's pillar, which is read again unless it is the master's.
+        """The minion's ``kvmha`` pillar data, refreshed if it differs from the master's.
 
-        Raises PillarDiffers if it is still another one then.
+        Raises PillarDiffers if it still differs after the refresh.
         """
         try:
-            return self._with_digest()
+            return self._matching_document()
         except KvmhaError:
             if not (self.digest and self.opts.get("master_uri")):
                 raise
@@ -77,10 +77,13 @@ class Minion:
 
         self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
         renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
-        return self._with_digest()
+        return self._matching_document()
 
-    def _with_digest(self) -> Mapping[str, Any]:
-        """In an acceptance test, the master's document has one more VM. See ADR 105."""
+    def _matching_document(self) -> Mapping[str, Any]:
+        """Return the pillar data that matches ``digest``, or raise PillarDiffers.
+
+        During an acceptance test, the master's version has one more VM. See ADR 105.
+        """
         try:
             return own_document(self.pillar, self.digest or None)
         except PillarDiffers:
@@ -94,7 +97,10 @@ class Minion:
             raise
 
     def as_node(self) -> NodeContext:
-        """Return the node in the minion's own pillar: a caller's document could name any file."""
+        """Return this minion's NodeContext, built from its own pillar.
+
+        Pillar data from a caller is not accepted, since it could name any file.
+        """
         is_validated = self.only_looks and bool(self.digest)  # by the master
         cluster = housed(load_own(self.pillar, self.document, rules=not is_validated))
         node = cluster.name_of_minion(self.opts["id"])
@@ -133,19 +139,22 @@ def vms_named(cluster: ClusterSpec, names: Sequence[str]) -> list[Vm]:
 
 
 def looks(function: F) -> F:
-    """Let the master call ``function``, which changes nothing."""
+    """Mark ``function`` as a read-only call that the master can make on a node."""
     _ENTRIES[function] = "look"
     return function
 
 
 def acts(function: F) -> F:
-    """Let the master call ``function``, with the cluster's name as its confirmation."""
+    """Mark ``function`` as a call that changes a node; the master must pass the cluster's name."""
     _ENTRIES[function] = "act"
     return function
 
 
 def lasts(function: F) -> F:
-    """Like ``acts``, for a task: it locks its VM, and no other job waits for it. See ADR 72."""
+    """Mark ``function`` as a long-running task that the master can start on a node. See ADR 72.
+
+    It is confirmed like ``acts``, but locks its VM, and no other job waits for it.
+    """
     _ENTRIES[function] = "task"
     return function
 
@@ -174,7 +183,10 @@ def needs_node(function: Callable[..., Any]) -> bool:
 def answer(
     here: NodeContext | Minion, entry: str, name: str, arguments: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Perform a ``request`` that has arrived through the function ``entry`` of ``kvmha_job``."""
+    """Run the library function ``name`` for the master, and return its result as plain data.
+
+    ``entry`` is the function of the Salt module ``kvmha_job`` that received the call.
+    """
     function = marked(entry, name)
     refuse_options({key: it for key, it in arguments.items() if key != "description"})  # free text
     hints, minion = (
@@ -212,7 +224,7 @@ def _act(minion: Minion, action: Callable[[], object]) -> object:
 
 
 def result(function: Callable[..., Any], response: Any) -> Any:
-    """Return the result of ``function`` in a node's ``response``; Unknown for another type."""
+    """Decode the result of ``function`` from a node's ``response``; Unknown if it is invalid."""
     hint = typing.get_type_hints(function)["return"]
     try:
         if "would" in response:
@@ -224,7 +236,7 @@ def result(function: Callable[..., Any], response: Any) -> Any:
 
 
 def marked(entry: str, name: str) -> Callable[..., Any]:
-    """Return the function ``name``; raise KvmhaError unless it is marked for ``entry``."""
+    """Import the function ``name``; raise KvmhaError unless ``kvmha_job.<entry>`` may call it."""
     module, _, attribute = name.rpartition(".")
     if re.fullmatch(r"(\w+\.)+\w+", module):
         with suppress(ModuleNotFoundError, AttributeError):
@@ -247,9 +259,9 @@ def _typed(hint: Any, value: Any) -> Any:
 
 
 def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
-    """Return the states and maintenance that run on this minion; ``salt`` is ``__salt__``.
+    """Return the state runs and kvmha jobs that are running on this minion, by Salt function.
 
-    They go on when the run on the master is killed.
+    They continue when the run on the master is killed. ``salt`` is ``__salt__``.
     """
     names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
     return sorted(name for name in names if name.startswith(AT_WORK))

@@ -57,9 +57,10 @@ log = logging.getLogger(__name__)
 
 @immutable
 class StepContext:
-    """The minion on which a step runs. ``spec`` replaces the document in its pillar.
+    """The context of a deployment step: the minion, and the cluster configuration.
 
-    The cluster is loaded on demand, since some steps also take an export, or run on a non-node.
+    ``spec``, if given, replaces the pillar key ``kvmha``. The cluster is loaded on demand, since
+    some steps also accept a partial, exported configuration, or run on a minion that is not a node.
     """
 
     minion: Minion
@@ -67,12 +68,12 @@ class StepContext:
 
     @classmethod
     def of(cls, minion: Minion) -> StepContext:
-        """Return the context within a node call, which uses the master's document."""
+        """Return the context for a call from the master, with the master's pillar data."""
         return cls(minion, minion.document)
 
     @property
     def runner(self) -> Runner:
-        """The minion's runner of programs."""
+        """The object that runs commands on the minion."""
         return self.minion.runner
 
     @functools.cached_property
@@ -82,7 +83,7 @@ class StepContext:
 
     @functools.cached_property
     def cluster(self) -> ClusterSpec:
-        """The validated cluster of the document."""
+        """The parsed and validated cluster configuration."""
         return load_own(self.minion.pillar, self.spec)
 
     @property
@@ -125,7 +126,7 @@ class Handler(ABC):
 
 
 def unless_as_found(part: str) -> Callable[[Callable[[H], Plan]], Callable[[H], Plan]]:
-    """Return a decorator for ``Handler.plan``: it is empty while ``as_found`` has ``part``."""
+    """Decorate ``Handler.plan`` to plan nothing if ``part`` is unmanaged (in ``as_found``)."""
 
     def decorate(plan: Callable[[H], Plan]) -> Callable[[H], Plan]:
         @functools.wraps(plan)

@@ -28,10 +28,11 @@ from kvmha.stack.resources import apply as resources_apply
 
 @immutable
 class Cib(Handler):
-    """Updates the CIB up to the stage ``part``; ``cib_file`` replaces the live CIB.
+    """Updates the CIB up to the stage ``part``: fencing, locking, filesystems or vms.
 
-    With ``losses``, the plan lists the VMs that could not run after the loss of a node.
-    ``shorten_wait`` also lowers ``stonith-watchdog-timeout``.
+    ``cib_file`` is edited instead of the live CIB. With ``losses``, the plan lists the VMs that
+    could not run after the loss of a node. ``shorten_wait`` also lowers
+    ``stonith-watchdog-timeout``.
     """
 
     part: str = "vms"
@@ -62,7 +63,7 @@ class Cib(Handler):
     def commit(
         self, expect: str | None, allow: AllowanceLike = Disruption.DATA_LOSS, settle: float = 0
     ) -> tuple[Plan, Plan]:
-        """Write one patch within ``allow``; return the changes made, and those left.
+        """Patch the CIB if the impact is within ``allow``; return the changes made and those left.
 
         After a change, wait up to ``settle`` seconds for the cluster to finish its actions.
         """
@@ -100,7 +101,7 @@ class Cib(Handler):
         if not todo or self.cib_file or is_part(here.document):
             return
         if self.part == "vms":
-            waiting_vms.spare_busy(here.cluster, todo)
+            waiting_vms.refuse_disturbing_tasks(here.cluster, todo)
         if not here.deployment:
             refuse_unsafe(here.runner, here.cluster, desired, todo, here.minion.platform.sbd_config)
 
@@ -122,7 +123,7 @@ class AbsentVm(Handler):
         return removal.remove_vms(self.here.runner, todo, self.here.minion.tell)
 
     def _removal(self) -> removal.Removal:
-        """A deployment has shown the removal of all absent VMs, so its first step removes all."""
+        """Plan the removal. A deployment previews all absent VMs, so its first step removes all."""
         cluster, minion = self.here.cluster, self.here.minion
         former = removal.former(cluster, self.vm)
         others = allowance(minion.pillar) if self.here.deployment else None

@@ -1,4 +1,4 @@
-"""The CIB of a whole cluster, with the agents and the kernel of this node."""
+"""Builds a whole cluster's desired CIB, using this node's resource agents and kernel features."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from kvmha.stack.pacemaker.cib import masking
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pillar.document import secrets_of
 from kvmha.stack.resources import desired
-from kvmha.stack.resources.agent_types import Typed
+from kvmha.stack.resources.agent_types import ParameterChecker
 from kvmha.stack.vms.libvirt.migration_exceptions import on_this_host
 
 _Data = Mapping[str, Any]
@@ -23,7 +23,7 @@ _Data = Mapping[str, Any]
 
 @cached_query
 def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) -> DesiredCib:
-    """Return the CIB of ``cluster`` up to the stage ``part``."""
+    """Return the desired CIB up to the stage ``part``: fencing, locking, filesystems or vms."""
     agent = platforms.for_grains(grains).fencing_agent
     secrets, types = masking.values(secrets_of(pillar)), agent_types(cluster.agents)
     several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
@@ -32,6 +32,6 @@ def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) ->
     return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
 
 
-def agent_types(mistakes: str) -> Typed:
-    """Return the checker of parameters; ``mistakes`` is the pillar's ``agents``."""
-    return Typed(Catalogue(Runner()), refuse=mistakes == "refuse")
+def agent_types(mistakes: str) -> ParameterChecker:
+    """Return a checker of resource parameters; errors are fatal if ``mistakes`` is "refuse"."""
+    return ParameterChecker(Catalogue(Runner()), refuse=mistakes == "refuse")

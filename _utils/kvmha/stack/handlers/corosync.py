@@ -46,7 +46,7 @@ class Reload(Handler):
 
 
 class Key(Handler):
-    """Installs the key in the pillar key ``kvmha_authkey``."""
+    """Installs corosync's authkey from the pillar key ``kvmha_authkey``."""
 
     def plan(self) -> Plan:
         return node_key.plan_authkey(self.here.runner, _own_cluster(self.here), self._key())
@@ -56,7 +56,7 @@ class Key(Handler):
         return node_key.apply_authkey(self.here.runner, cluster, self._key(), expect)
 
     def _key(self) -> str | None:
-        """Raise KvmhaError with the master's reason if it has refused this node the key."""
+        """Return the authkey, or None; raise KvmhaError if the master withholds it."""
         pillar = self.here.minion.pillar
         if refused := pillar.get("kvmha_refused"):
             raise KvmhaError(str(refused))

@@ -1,4 +1,4 @@
-"""The desired CIB of a document, or the part of it that can be written now."""
+"""Builds the desired CIB from pillar data, in full or without the VMs that are not ready."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ _Data = Mapping[str, Any]
 
 
 def of_document(pillar: _Data, grains: _Data, spec: _Data | None, part: str) -> DesiredCib:
-    """Return the CIB of ``spec`` up to ``part``; an export has all of it in its key ``cib``."""
+    """Return the desired CIB for the pillar data ``spec``, up to the stage ``part``.
+
+    A partial, exported configuration has no stages: its key ``cib`` is used in full.
+    """
     document = own_document(pillar, spec)
     if not is_part(document):
         return of_cluster(pillar, grains, load_own(pillar, document), part)
@@ -36,9 +39,9 @@ def of_document(pillar: _Data, grains: _Data, spec: _Data | None, part: str) -> 
 def startable(
     pillar: _Data, grains: _Data, spec: _Data | None
 ) -> tuple[DesiredCib, tuple[str, ...]]:
-    """Return the whole CIB without the new VMs that could not start, and the names of these.
+    """Return the desired CIB without the new VMs that cannot start yet, and those VMs' names.
 
-    Disks and XML of a VM can be refused, or fail: the others get their resources all the same.
+    If creating one VM's disks or XML is refused or fails, the other VMs still get their resources.
     """
     document = own_document(pillar, spec)
     if is_part(document):

@@ -17,7 +17,7 @@ from kvmha.stack.vms.actions.running_disks import any_runs
 from kvmha.stack.vms.domain.desired import find
 from kvmha.stack.vms.libvirt.client import Libvirt
 
-_INTERVAL = 5.0  # seconds between progress lines; an event costs a tenth of one
+_INTERVAL = 5.0  # seconds between progress lines; sending an event takes 0.1 s
 
 
 @immutable

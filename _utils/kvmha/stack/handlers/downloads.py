@@ -1,4 +1,4 @@
-"""Files from the Salt master or a web server. An image is removed after its one copy."""
+"""Downloads files from the Salt master or a web server. Images are deleted after use."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _ELSEWHERE = "free some space, or put the image on a cluster filesystem and spec
 
 
 class Downloads:
-    """The images of one VM, in a folder of their own in the minion's cache.
+    """Downloads one VM's images into a separate directory in the minion's cache.
 
     ``salt`` and ``opts`` are ``__salt__`` and ``__opts__``. The first download removes the files
     that a killed run has left for this VM.
@@ -33,7 +33,7 @@ class Downloads:
         self._path: Path | None = None
 
     def fetch(self, source: str) -> str:
-        """Return the path of ``source`` on this node; it is valid until the next call."""
+        """Download ``source`` if it is a URL; return a local path, valid until the next call."""
         if not source.startswith(_REMOTE):
             return source
         path = self._folder / hashlib.sha256(source.encode()).hexdigest()[:16]
@@ -63,7 +63,7 @@ class Downloads:
             raise _not_found(source)
 
     def _size(self, source: str) -> int:
-        """Return the bytes of ``source``; 0 if its server does not tell."""
+        """Return the size of ``source`` in bytes; 0 if the server does not report it."""
         with suppress(Exception):  # the download itself reports the error
             is_salt = source.startswith("salt://")
             return self._size_on_master(source) if is_salt else self._size_on_web(source)

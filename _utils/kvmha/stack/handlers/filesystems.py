@@ -103,7 +103,7 @@ class O2cbOnline(Handler):
 
 
 def _storage(here: StepContext) -> HasStorage:
-    """OCFS2 also takes the document of a cluster without Pacemaker."""
+    """Load the storage settings; OCFS2 also accepts the pillar of a cluster without Pacemaker."""
     return load_storage(here.document)
 
 

@@ -58,5 +58,5 @@ class Firewall(Handler):
         return todo.carry_out(expect, lambda: firewall.apply(runner, cluster))
 
     def _cluster(self) -> ClusterSpec:
-        """The ports depend on the version of the installed corosync."""
+        """Return the cluster adapted to the installed corosync version, which decides the ports."""
         return corosync.fitted(self.here.runner, self.here.cluster, self.here.minion.grains)

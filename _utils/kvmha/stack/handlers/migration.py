@@ -29,7 +29,7 @@ class Trust(Handler):
         return self.commit(expect)[0]
 
     def commit(self, expect: str | None) -> tuple[Plan, Plan]:
-        """Apply the plan; return the changes made, and those left with the same public keys."""
+        """Apply the plan; return the changes made, and a new plan against the same public keys."""
         keys, todo = self._keys_and_plan()
         todo.refuse_stale(expect)
         if todo:
@@ -69,7 +69,7 @@ class Trust(Handler):
         eventually(lambda: "" if self._read_mine().get(node) == own else problem, timeout=30)
 
     def _read_mine(self) -> dict[str, Any]:
-        """Return the identity of each node. A minion cannot send one in the name of another."""
+        """Return each node's public keys from the Salt mine, where minions cannot forge them."""
         names = {node.minion_id: node.name for node in self.here.cluster.nodes}
         mine = self.here.minion.salt["mine.get"](",".join(names), _MINE, tgt_type="list") or {}
         return {names[minion]: sent for minion, sent in mine.items() if minion in names and sent}

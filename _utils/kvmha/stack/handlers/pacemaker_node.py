@@ -1,4 +1,4 @@
-"""The handlers of a node's own part in Pacemaker: its resource agents and its capacity."""
+"""The handlers that install a node's resource agents and record its memory capacity."""
 
 from __future__ import annotations
 

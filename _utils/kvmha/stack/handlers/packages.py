@@ -42,7 +42,10 @@ class Packages(Handler):
 
 
 def cluster_of_node(here: StepContext) -> ClusterSpec:
-    """Return the cluster; raise KvmhaError on a non-node, or if the nodes' forms differ."""
+    """Return the cluster; raise KvmhaError if this minion is not one of its nodes.
+
+    Also raises if the nodes have different formula data in Uyuni or SUSE Multi-Linux Manager.
+    """
     here.cluster.name_of_minion(here.minion.opts["id"])
     refuse_other_forms(here.minion.pillar)
     return here.cluster

@@ -42,10 +42,10 @@ class Restart(Handler):
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str) -> Plan:
-    """Return the settings that a restart of the cluster on this node, ``name``, would apply.
+    """Plan the restart of the cluster services on this node, ``name``, if settings are pending.
 
-    It runs one program, and a second if there are changes.
-    ``impact`` has the effect on the VMs here.
+    Runs one command, and a second if there are changes. The plan's ``impact`` describes the effect
+    on the VMs here.
     """
     changes = outstanding(runner, spec)
     if not changes:
@@ -61,10 +61,10 @@ def apply(
     start: Callable[[], None],
     tell: Callable[[str], None] = lambda _: None,
 ) -> Plan:
-    """Stop Pacemaker, corosync and with it sbd; ``start`` them; wait until all is settled.
+    """Stop Pacemaker, corosync and sbd, call ``start``, and wait until the cluster is idle.
 
     Pacemaker moves the resources to other nodes before it stops. Raises KvmhaError, with nothing
-    stopped, where the node could not join the others again, and TimedOut when it does not.
+    stopped, if the node would be unable to rejoin, and TimedOut if it does not rejoin.
     """
     if any(map(desired_restarts.takes_all, todo.changes)):
         raise KvmhaError(

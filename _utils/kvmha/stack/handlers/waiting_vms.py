@@ -1,4 +1,4 @@
-"""VMs whose change in Pacemaker has to wait, while that of all others is made."""
+"""Defers the CIB changes of VMs that are not ready or are busy, so that other VMs can proceed."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ from kvmha.stack.vms.files.tasks import lock
 from kvmha.stack.vms.files.tasks.record import busy, is_blocking, under_tasks
 from kvmha.stack.vms.files.vm_disks import awaits_installer
 
-_LOOK_SECONDS = 5.0
+_CHECK_SECONDS = 5.0
 
 
 def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
     """Return the new VMs whose disks or XML were refused, have failed, or are being restored.
 
-    Raises Refused while a resource has the former name of a VM, and so would seem to be unwanted.
+    Raises Refused if a renamed VM's resource still has the old name, since it would seem obsolete.
     """
 
     def is_ready(vm: Vm) -> bool:
@@ -50,9 +50,9 @@ def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
 
 
 def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
-    """Return the VMs that ``plan`` gives a resource before or during a task.
+    """Return the VMs that ``plan`` adds to the CIB, but that are locked or await installation.
 
-    Their storage may hang.
+    The check has a timeout, since their storage may hang.
     """
 
     def is_busy(vm: Vm) -> bool:
@@ -61,11 +61,11 @@ def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
     made = {it.address for it in plan.changes if it.action is Action.CREATE}
     new = (vm for vm in spec.vms if f"{PRIMITIVE}/{vm.resource}" in made)
     looks = {vm.name: partial(is_busy, vm) for vm in new}
-    return [vm for vm, waits in at_once(looks, _LOOK_SECONDS)[0].items() if waits]
+    return [vm for vm, waits in at_once(looks, _CHECK_SECONDS)[0].items() if waits]
 
 
-def spare_busy(spec: ClusterSpec, plan: Plan) -> None:
-    """Raise Refused if ``plan`` disturbs a VM during a task."""
+def refuse_disturbing_tasks(spec: ClusterSpec, plan: Plan) -> None:
+    """Raise Refused if ``plan`` disturbs a VM that is locked by a task, such as a backup."""
     folders = {vm.name: spec.folder_of(vm) for vm in housed(spec).vms}
     if any(map(_could_undo_a_move, plan.changes)):
         for vm, folder in folders.items():
@@ -76,15 +76,18 @@ def spare_busy(spec: ClusterSpec, plan: Plan) -> None:
 
 
 def _could_undo_a_move(change: Change) -> bool:
-    """The switch of a VM that moves to another filesystem looks like an interrupted one."""
+    """Return True if ``change`` could revert a VM's ongoing move to another filesystem.
+
+    Such a move changes the resource's ``config``, and looks like an interrupted agent switch.
+    """
     ends_switch = change.address == "cib:switch" and change.disruption
     return bool(ends_switch) or change.at.key == "param/config"
 
 
 def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | None) -> DesiredCib:
-    """Return ``desired`` with the present location rules of the VMs that must not move.
+    """Return ``desired`` with the current location constraints of the VMs that must not move.
 
-    ``targets`` has the node for each resource that the plan moves, empty for one that has to stay.
+    ``targets`` maps each resource that the plan moves to its new node, or to "" if it has to stay.
     Raises Refused if a VM would then move anywhere else.
     """
     if not targets:

@@ -22,11 +22,11 @@ from kvmha.model.cluster import ClusterSpec
 class FailoverResult:
     """A passed failover test: the VM's new host, and the seconds that each phase took.
 
-    ``detection`` ends when the survivors have lost the node, ``fencing`` when it is certain
-    to be off, ``start`` when the VM is started elsewhere. Each begins where the one before ended,
-    and ``seconds`` is their sum. ``parts`` has the hash of each pillar section at that time;
-    ``date`` is the day in UTC. The seconds do not include the boot of a guest without ``monitor``;
-    ``guest`` says whether it answered afterwards, and is empty where that was not recorded.
+    ``detection`` ends when the other nodes notice the loss, ``fencing`` when fencing is confirmed,
+    and ``start`` when the VM has started elsewhere. ``seconds`` is their sum, and includes the
+    guest's boot only if the VM has a ``monitor``. ``parts`` has the hash of each pillar section at
+    that time; ``date`` is the day in UTC. ``guest`` describes whether the guest responded
+    afterwards, and is empty if that was not recorded.
     """
 
     fenced: str
@@ -41,7 +41,7 @@ class FailoverResult:
     guest: str = ""
 
     def text(self) -> str:
-        """Return the proof as one line."""
+        """Summarize the test result in one line."""
         text = (
             f"fenced {self.fenced}; the VM restarted on {self.host} after {self.seconds:.0f} s"
             f" (detection {self.detection:.0f}, fencing {self.fencing:.0f},"
@@ -56,13 +56,13 @@ _PARTS = ("cluster", "nodes", "corosync", "fencing", "storage")
 def fingerprint(spec: ClusterSpec) -> str:
     """Return a hash of the settings for hosts, membership, fencing and storage.
 
-    VMs are left out, so editing one does not invalidate a proof.
+    VMs are left out, so editing one does not invalidate a failover test.
     """
     return _hash(parts(spec))
 
 
 def _first_fingerprint(spec: ClusterSpec) -> str:
-    """Return the fingerprint as release 6571236 computed it; its proofs have no ``parts``."""
+    """Return the fingerprint as release 6571236 computed it; its results have no ``parts``."""
     from kvmha.upgrades.failover_proofs import hashed_sections  # noqa: PLC0415 - ADR 80
 
     whole = {part: serialize.to_dict(getattr(spec, part)) for part in _PARTS}
@@ -73,7 +73,7 @@ def _first_fingerprint(spec: ClusterSpec) -> str:
 def parts(spec: ClusterSpec) -> dict[str, str]:
     """Return a hash of each pillar section that a failover depends on.
 
-    Passwords and defaults do not count: a release with new keys invalidates no proof.
+    Passwords and defaults do not count: a release with new keys invalidates no failover test.
     """
     sections = {part: without_defaults(getattr(spec, part)) for part in _PARTS}
     return {part: _hash(without_secrets(value, part)) for part, value in sections.items()}
@@ -100,7 +100,7 @@ def _hash(value: Any) -> str:
 
 
 def vm_to_prove(spec: ClusterSpec) -> str:
-    """Return the VM whose failover is proven; empty where there is none."""
+    """Return the name of the VM to use for the failover test; empty if no VM is suitable."""
     able = (vm.name for vm in spec.vms if not (vm.stopped or spec.only_host(vm)))
     return spec.validate.vm or next(able, "")
 
@@ -111,7 +111,7 @@ def command(spec: ClusterSpec) -> str:
 
 
 def readable(proofs: Mapping[str, Any]) -> dict[str, FailoverResult]:
-    """Parse the stored ``proofs``, by VM, and skip the damaged ones."""
+    """Parse the stored failover test results ``proofs``, by VM, and skip the damaged ones."""
     results = {}
     for vm, proof in proofs.items():
         with suppress(AttributeError, TypeError):
@@ -120,10 +120,10 @@ def readable(proofs: Mapping[str, Any]) -> dict[str, FailoverResult]:
 
 
 def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[Problem, ...]:
-    """Return why the failover of this cluster is not proven, with the command for that.
+    """Return a problem if the failover test is missing or outdated, with the command to run it.
 
-    ``proofs`` are the stored ones, by VM. The result is empty if one matches the pillar, or if
-    there is none and the pillar requires none.
+    ``proofs`` are the stored results, by VM. Returns nothing if one matches the pillar, or if there
+    is none and the pillar requires none.
     """
     results = readable(proofs).values()
     if any(proof.cluster == fingerprint(spec) for proof in results):
@@ -146,7 +146,7 @@ def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[
 
 
 def impact(spec: ClusterSpec, vm: str, running: Mapping[str, Sequence[str]]) -> tuple[str, ...]:
-    """Describe the outages that a test with ``vm`` causes: of its host, and of each VM there."""
+    """Describe the outages of a failover test with ``vm``: its host, and each VM on that host."""
     hosts = running.get(vm, ())
     if not hosts:
         return (

@@ -1,4 +1,4 @@
-"""The part of the history that a person asks for, and its text."""
+"""Filters the cluster's event history by VM and time, and formats the entries."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ _NOTICED = 15.0  # seconds after a command in which a watcher may notice its eff
 
 @immutable
 class Query:
-    """The entries between two times about ``vms``, which are names or patterns; or about all.
+    """A history filter: a time range, and VM names or glob patterns (none selects all).
 
-    ``host:NAME`` among them stands for the entries that mention this host.
+    ``host:NAME`` in ``vms`` selects the entries that mention this host.
     """
 
     vms: tuple[str, ...] = ()
@@ -55,7 +55,7 @@ class Query:
         return [it for it in found if self.since <= max(it.time, it.ended) and it.time < self.until]
 
     def _about_vms(self, entries: Sequence[Entry]) -> list[Entry]:
-        """Include the commands during which one of the VMs started, stopped or moved."""
+        """Select the VMs' entries, and the commands during which one started, stopped or moved."""
         known = {name for it in entries for name in _names(it)}
         names = {name for name in known if any(fnmatchcase(name, it) for it in self.vms)}
         for entry in reversed(entries):

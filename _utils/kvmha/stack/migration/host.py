@@ -1,4 +1,4 @@
-"""Look up the things that domains need on this host. Each question to libvirt is asked once."""
+"""Checks whether this host meets the requirements of domains. libvirt's responses are cached."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ from kvmha.stack.vms.domain.needs import DEFAULT_PAGE, Cpu, Needs
 from kvmha.stack.vms.libvirt.client import SYSTEM, Libvirt
 
 SYS = Path("/sys")
-_TIMEOUT = 120.0  # seconds: after an update, libvirt first starts each QEMU to learn what it can
-# The filesystems that libvirt takes for shared (src/util/virfile.c, virFileIsSharedFS).
+_TIMEOUT = 120.0  # seconds: after an update, libvirt first starts each QEMU to probe its features
+# The filesystems that libvirt treats as shared (src/util/virfile.c, virFileIsSharedFS).
 _SHARED = (
     *("gfs2", "ocfs2", "nfs", "nfs4", "cifs", "smb3", "ceph", "gpfs", "afs", "acfs", "beegfs"),
     *("fuse.glusterfs", "fuse.quobyte"),
@@ -40,7 +40,7 @@ FIRMWARE = {
 
 
 class Host:
-    """This host, for the time of one call."""
+    """Queries this host's capabilities, and caches the results. Create one for each call."""
 
     def __init__(self, runner: Runner, uri: str = SYSTEM) -> None:
         self.libvirt = Libvirt(runner, uri)
@@ -49,7 +49,10 @@ class Host:
         self._active: dict[str, set[str]] = {}
 
     def fit(self, needs: Needs, *, once_running: bool = False) -> Fit:
-        """Look up ``needs``; with ``once_running`` also the defaults that a start adds to them."""
+        """Check which of a domain's ``needs`` (disks, bridges, CPU and so on) this host meets.
+
+        ``once_running`` also checks the defaults that libvirt adds when it starts the domain.
+        """
         found, unknown = {}, None
         defaults = self._defaults(needs) if once_running else {}
         for kind, has in self._lookups(needs).items():
@@ -68,7 +71,7 @@ class Host:
         return Tpm(swtpm_id(), shared, self.too_old_for_tpm() if shared else "")
 
     def too_old_for_tpm(self) -> str:
-        """Return why this host cannot hand over a TPM's shared state, or nothing."""
+        """Return why libvirt or swtpm is too old to migrate a TPM on shared storage, or ""."""
         swtpm = migration_blockers.version_in(self._run("swtpm", "--version"))
         return migration_blockers.shared_tpm(libvirt=self.libvirt_version(), swtpm=swtpm)
 
@@ -81,7 +84,7 @@ class Host:
         return HostCpu(cpus.models, cpus.known, cpus.host.model, self.features(cpus.host))
 
     def features(self, cpu: Cpu) -> tuple[str, ...]:
-        """Return all features of ``cpu``; for a model that libvirt lacks, those named beside it."""
+        """Return all features of ``cpu``; only the explicit ones if libvirt lacks the model."""
         features = set(cpu.requires)
         if cpu.model:
             model = xml_text.text_of(E.cpu(E.arch("x86_64"), E.model(cpu.model)))
@@ -93,7 +96,7 @@ class Host:
         return tuple(sorted(map(str, features - set(cpu.disables))))
 
     def capability(self, xpath: str, **variables: str) -> list[str]:
-        """Return texts of ``virsh capabilities``; none if libvirt does not answer."""
+        """Return the matches of ``xpath`` in ``virsh capabilities``; empty if that fails."""
         try:
             root = xml_text.parse(self.virsh("capabilities"), "the output of virsh capabilities")
         except KvmhaError:
@@ -101,7 +104,7 @@ class Host:
         return [str(text) for text in root.xpath(xpath, **variables)]
 
     def uuid(self) -> str:
-        """Return libvirt's identity of this host; nothing if it does not answer."""
+        """Return libvirt's UUID of this host; empty if libvirt does not respond."""
         return "".join(self.capability("host/uuid/text()"))
 
     def libvirt_version(self) -> migration_blockers.Version:
@@ -114,7 +117,7 @@ class Host:
         return self._cached((*words, stdin), run)
 
     def prefetch(self, commands: Sequence[Sequence[str]]) -> None:
-        """Answer many later calls of ``virsh`` with one program.
+        """Run ``commands`` in one virsh process, and cache their output for later calls.
 
         After any error nothing is kept, so each call runs alone and gets its own error.
         """
@@ -188,7 +191,7 @@ class Host:
 
 
 def free_huge_pages() -> dict[str, int]:
-    """Return the bytes in huge pages that are neither used nor reserved, by the bytes of a page."""
+    """Map each huge page size to the bytes that are neither used nor reserved."""
     free = {}
     for folder in (SYS / "kernel/mm/hugepages").glob("hugepages-*kB"):
         size = int(folder.name.removeprefix("hugepages-").removesuffix("kB")) * 1024

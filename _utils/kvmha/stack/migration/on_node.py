@@ -1,4 +1,4 @@
-"""A node's answer to the question whether it can run some VMs."""
+"""Checks on a node whether it can start given VMs, or receive them by live migration."""
 
 from __future__ import annotations
 
@@ -40,13 +40,16 @@ from kvmha.stack.vms.libvirt.migration_setup import Setup
 
 _SECURE = "os/loader[@secure='yes'] | os/firmware/feature[@name='secure-boot'][@enabled='yes']"
 _PROGRAMS = ("/usr/bin/qemu", "/usr/libexec/qemu", "/usr/lib/", "/usr/local/bin/qemu")
-# No package brings these, so a bare host can be judged by them.
+# These needs do not depend on packages, so they can be checked on a host without libvirt.
 _OF_BARE_HOST = ("bridges", "interfaces", "addresses", "devices", "usb")
 
 
 @looks
 def offer(here: NodeContext, question: Question) -> Offer:
-    """Answer ``question``. The number of programs does not depend on the number of VMs."""
+    """Report whether this node can run the VMs in ``question``: memory, CPUs, devices and more.
+
+    The number of commands does not depend on the number of VMs.
+    """
     host = Host(here.runner, here.uri)
     free = Offer(host_host.memory("MemAvailable"), free_huge_pages())
     if question.may_be_bare and (not host.uuid() or _lacks_packages(here)):
@@ -75,9 +78,9 @@ def start_libvirt(here: NodeContext) -> None:
 
 
 def check_start(here: NodeContext, root: domain_format.Element, *, stops: bool) -> list[str]:
-    """Return a note if the domain ``root``, whose files a job brings back, would not start here.
+    """Return a note if the domain XML ``root``, which a job restores, would not start here.
 
-    Raises Refused instead if the job ``stops`` the running VM. A stopped VM still gets its data.
+    Raises Refused instead if the job ``stops`` the running VM. A stopped VM is restored anyway.
     """
     host, name = Host(here.runner, here.uri), root.findtext("name")
     if not host.uuid():
@@ -120,7 +123,7 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
             name: Start(
                 host.fit(own[name], once_running=name in question.live),
                 why,
-                _chosen(root),
+                _autoselected_firmware(root),
                 refused.get(name, ""),
             )
             for name, (root, why) in read.items()
@@ -154,7 +157,10 @@ def _other_disks(
 
 
 def _lost_disks(spec: ClusterSpec, vm: Vm, xml: str) -> tuple[str, ...]:
-    """A disk that the pillar has added or removed is only a pending restart."""
+    """Describe the disks in the live ``xml`` that the VM's stored XML would not attach.
+
+    Disks that the pillar has added or removed are skipped: they only await a restart.
+    """
     live, (stored, fault) = domain_format.parse(xml), _read(spec, vm)
     return tuple(
         it.text()
@@ -164,7 +170,7 @@ def _lost_disks(spec: ClusterSpec, vm: Vm, xml: str) -> tuple[str, ...]:
 
 
 def _read(spec: ClusterSpec, vm: Vm) -> tuple[domain_format.Element, str]:
-    """Return the VM's XML file; failing that, the pillar's domain and the reason."""
+    """Return the VM's parsed XML file and "", or else the XML from the pillar and the error."""
     path, why = xml_path(spec, vm), ABSENT
     try:
         if (text := files.read(path)) is not None:
@@ -187,8 +193,8 @@ def _without_libvirt(asked: Needs) -> Needs:
     return Needs(asked.virttype, things=things, huge_pages=asked.huge_pages)
 
 
-def _chosen(root: domain_format.Element) -> tuple[str, ...]:
-    """Return the firmware that the XML leaves to libvirt; a named file is among its needs."""
+def _autoselected_firmware(root: domain_format.Element) -> tuple[str, ...]:
+    """Return the firmware features that libvirt must autoselect; none if the XML names a loader."""
     if not root.xpath("os[@firmware='efi'][not(normalize-space(loader))]"):
         return ()
     return tuple(FIRMWARE) if root.xpath(_SECURE) else ("UEFI",)
@@ -211,7 +217,7 @@ def _ids(host: Host, spec: ClusterSpec) -> dict[str, int]:
 
 
 def _permitted(spec: ClusterSpec, asked: Needs, own: Needs | None = None) -> Needs:
-    """Return ``asked`` without paths that are no VM's: a caller must not probe for other files."""
+    """Return ``asked`` without paths unrelated to VMs, so that callers cannot probe for files."""
 
     def is_permitted(kind: str, name: str) -> bool:
         if own and name in own.things.get(kind, ()):

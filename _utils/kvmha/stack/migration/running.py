@@ -27,7 +27,7 @@ _REMOVE = "remove it and restart the VM, or set migrate: false"
 
 
 def running(host: Host, names: Collection[str]) -> dict[str, Running]:
-    """Describe those of the domains ``names`` that run here."""
+    """Return the needs and migration blockers of each domain in ``names`` that runs here."""
     names = [name for name in host.virsh(*LIST).splitlines() if name in names] if names else []
     host.prefetch([("dumpxml", name) for name in names])
     roots = {name: domain.parse(host.virsh("dumpxml", name)) for name in names}
@@ -42,7 +42,7 @@ def running(host: Host, names: Collection[str]) -> dict[str, Running]:
 def _described(host: Host, name: str, root: Any) -> Running:
     try:
         reasons, jobs = tuple(_blockers(host, name, root)), tuple(_jobs(host, name, root))
-    except KvmhaError as error:  # the other VMs are still judged
+    except KvmhaError as error:  # the other VMs are still checked
         reasons, jobs = (f"cannot check the running domain: {error}",), ()
     wanted = needs(root)
     fit = Fit(wanted, {}, host.features(wanted.cpu), host.tpm(wanted))
@@ -55,7 +55,9 @@ def _blockers(host: Host, name: str, root: Any) -> Iterator[str]:
     )
     yield from (f"it runs with {part} (hint: {_REMOVE})" for part in parts)
     if not parts and migration_blockers.is_up_to_qemu(root):
-        yield from (f"QEMU refuses: {reason} (hint: {_REMOVE})" for reason in _of_qemu(host, name))
+        yield from (
+            f"QEMU refuses: {reason} (hint: {_REMOVE})" for reason in _qemu_blockers(host, name)
+        )
     if _keeps_tpm_locked(host, name, root):
         yield f"its TPM state was moved while it runs (hint: {restart_command(name)})"
     yield from selinux.migration_blockers(root)
@@ -76,7 +78,7 @@ def _jobs(host: Host, name: str, root: Any) -> Iterator[str]:
 
 
 def _keeps_tpm_locked(host: Host, name: str, root: Any) -> bool:
-    """Return True if swtpm could hand over its shared state, but was not started to.
+    """Return True if swtpm supports migration on shared storage, but was started without it.
 
     libvirt decides that at the start, and notes it only in the domain's status file.
     """
@@ -86,8 +88,8 @@ def _keeps_tpm_locked(host: Host, name: str, root: Any) -> bool:
     return "can_migrate_shared_storage='yes'" not in (files.read(f"{RUNNING}/{name}.xml") or "")
 
 
-def _of_qemu(host: Host, name: str) -> list[str]:
-    """Return QEMU's own reasons. Asked only in doubt: libvirt then marks the domain as tainted."""
+def _qemu_blockers(host: Host, name: str) -> list[str]:
+    """Query QEMU's migration blockers. Use only if in doubt: the query taints the domain."""
     answer = host.virsh("qemu-monitor-command", name, '{"execute": "query-migrate"}')
     return list(json.loads(answer.strip() or "{}").get("return", {}).get("blocked-reasons", ()))
 

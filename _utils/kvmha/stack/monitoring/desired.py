@@ -1,4 +1,4 @@
-"""What writes the figures on a node: a timer, a service, and what they are told."""
+"""The desired timer, service and settings file that write a node's Prometheus metrics."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class MetricsSettings(Settings):
 
 @immutable
 class Here:
-    """A node: the cluster, the pillar's document (which holds no secrets), and its own name."""
+    """The inputs of one node's metrics files; ``document`` is the pillar data, without secrets."""
 
     spec: ClusterSpec
     document: Mapping[str, Any]
@@ -42,21 +42,21 @@ class Here:
 
     @property
     def textfile(self) -> str:
-        """Where the figures are written; empty where they are not."""
+        """The path of the Prometheus textfile; empty if metrics are disabled."""
         monitoring = self.spec.monitoring
         default = f"{self.platform.textfiles}/kvmha.prom"
         return (monitoring.path or default) if monitoring.metrics else ""
 
     @property
     def exporter(self) -> str:
-        """The service of ha_cluster_exporter that is to run; empty for none."""
+        """The name of the ha_cluster_exporter service to run; empty if disabled or unavailable."""
         is_available = self.is_exporter_installed or "exporter" in self.platform.optional
         is_due = self.spec.monitoring.exporter and is_available
         return self.platform.cluster_exporter if is_due else ""
 
     @property
     def settings(self) -> MetricsSettings:
-        """What the writer is told."""
+        """The contents of ``monitoring.json``, which the metrics writer reads."""
         return MetricsSettings(
             node=self.node,
             spec=self.document,
@@ -68,22 +68,22 @@ class Here:
 
 
 def files(here: Here) -> dict[str, str]:
-    """Return the files that the node is to have: path -> text; none where nothing is said."""
+    """Return the node's desired metrics files as {path: text}; empty if monitoring is off."""
     if not (here.textfile or here.exporter):
         return {}
     config = METRICS.settings(here.settings)
     if not here.textfile:
         return config
     interval = here.spec.monitoring.interval
-    # A look that hangs ends before the next: figures that are late tell that by their age.
+    # A run that hangs is ended before the next one; the age of the metrics reveals the delay.
     limits = f"IOSchedulingClass=idle\nTimeoutStartSec={duration(max(interval, 30 * SECOND))}\n"
     return config | METRICS.units(interval, limits)
 
 
 def plan(here: Here, existing: Mapping[str, str | None]) -> Plan:
-    """Return which files differ; ``existing`` are those of ours that could be there, None for none.
+    """Plan the changes to the metrics files; ``existing`` maps each path to its text or None.
 
-    The figures themselves go with the timer that wrote them.
+    The old textfile is deleted if metrics are disabled or their path changes.
     """
     todo = METRICS.plan(files(here), existing)
     changes = list(todo.changes)
@@ -104,6 +104,6 @@ def _why_skipped(platform: Platform) -> str:
 
 
 def previous_settings(config: str | None) -> dict[str, str]:
-    """Return ``path`` and ``exporter`` as they were said last; empty where nothing was."""
+    """Return ``path`` and ``exporter`` from the text of the existing settings file, or "" each."""
     old = records.parse_cache(MetricsSettings, config, CONFIG)
     return {"path": old.path if old else "", "exporter": old.exporter if old else ""}

@@ -22,10 +22,12 @@ _ABSENCE = 90.0  # without quorum: a problem may have ended unseen
 
 @dataclass
 class State:
-    """This node last had quorum at ``alive``, and the cluster was ``stopping`` for that reason.
+    """The watcher's persistent state: open problems, fencings, and the last time with quorum.
 
-    ``outage`` lasts from a boot until the VMs run again, unless the cluster turns out to have run
-    on after ``down_since``. ``fencings`` has crm_mon's last successful fencing of each host.
+    ``alive`` is when this node last had quorum. ``stopping`` is the reason why the cluster was
+    stopping at that time, if it was. ``outage`` lasts from a boot until the VMs run again, unless
+    the cluster turns out to have kept running after ``down_since``. ``fencings`` has crm_mon's last
+    successful fencing of each host.
     """
 
     boot: str = ""
@@ -38,13 +40,13 @@ class State:
 
     @property
     def essence(self) -> object:
-        """The part whose change must be saved at once."""
+        """The fields whose change requires saving the state immediately."""
         entries = self.tracker.entries.items()
         told = {key: it.told for key, it in entries if it.told or it.condition.severity}
         return self.boot, bool(self.alive), self.stopping, self.outage, told, dict(self.fencings)
 
     def start(self, boot: str) -> None:
-        """Begin to watch, during the boot with the ID ``boot``."""
+        """Detect a reboot by the boot ID ``boot``, and record a possible cluster outage."""
         if boot == self.boot:
             return
         self.boot, self.down_since, self.outage = boot, self.alive, None
@@ -64,7 +66,7 @@ class State:
             self.outage = Condition(BLACKOUT, since, text, ended, _ELECTION)
 
     def keep_fencings(self, history: Sequence[Mapping[str, str]]) -> None:
-        """Add Pacemaker's fencing ``history``, which ends when the last node stops."""
+        """Record each host's last fencing; Pacemaker loses its ``history`` if all nodes stop."""
         done = [it for it in history if it.get("status") == "success" and it.get("action") != "on"]
         events = [*self.fencings.values(), *(it for it in done if it.get("delegate") != "a human")]
         events.sort(key=lambda it: timestamp(it.get("completed")) or 0.0)
@@ -78,9 +80,10 @@ class State:
         found: Mapping[str, Sequence[Condition]],
         failed: Collection[str] = (),
     ) -> list[Event]:
-        """Update the state, and return the new events.
+        """Update the state from ``look``, one poll of the cluster, and return the new events.
 
-        ``found`` has the conditions that other checks report, and ``failed`` those that failed.
+        ``found`` has the conditions that other checks report, and ``failed`` the checks that
+        failed.
         """
         events, is_whole = memory.see(look), look.is_settled and look.quorate
         has_returned = is_whole and self._has_returned(node, look)
@@ -98,7 +101,7 @@ class State:
             is_visible = look.is_settled if entry.condition.is_local else is_whole
             return is_visible and entry.source not in failed
 
-        if has_returned:  # the others have announced these ends
+        if has_returned:  # the other nodes have reported that these problems ended
             present = {it.key for conditions in usable.values() for it in conditions}
             self.tracker.forget(
                 lambda it: not (it.condition.is_local or it.condition.key in present)

@@ -1,8 +1,8 @@
-"""What an agent says of itself in its metadata, and what follows for a resource that uses it.
+"""Parses the metadata of resource and fence agents, and validates resources against it.
 
-Three dialects are read: that of OCF resource agents (the RA API 1.0 and 1.1), that of fence
-agents (``-o metadata``) and what Pacemaker prints of cluster-glue's plugins. All are written
-by hand, and carelessly: what cannot be believed is taken for text.
+Three dialects are read: OCF resource agents (RA API 1.0 and 1.1), fence agents (``-o metadata``),
+and cluster-glue's plugins as Pacemaker prints them. Metadata is written by hand and often wrong, so
+a parameter with an implausible type is treated as a string.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _SUPPLIED = ("action", "port", "plug", "nodename")
 
 @immutable
 class Action:
-    """An action that an agent offers; times as it writes them, None where it says nothing."""
+    """An action in an agent's metadata; times are unparsed strings, or None if not specified."""
 
     name: str
     timeout: str | None = None
@@ -39,7 +39,7 @@ class Action:
 
 @immutable
 class Metadata:
-    """An agent's description of itself; ``fencing`` tells that it is a fencing device's."""
+    """An agent's parsed metadata; ``fencing`` is True for a fence agent."""
 
     name: str
     version: str
@@ -49,10 +49,10 @@ class Metadata:
 
 
 def parse(xml: str, *, fencing: bool = False) -> Metadata:
-    """Return what metadata says; ``fencing`` is true for agents of the class stonith.
+    """Parse an agent's XML metadata; ``fencing`` is True for agents of the class stonith.
 
-    Text around the XML is passed over. Raises KvmhaError for what is no metadata, and for a plugin
-    of cluster-glue that cannot run here: in its name, Pacemaker prints metadata without parameters.
+    Text around the XML is ignored. Raises KvmhaError if there is no metadata, or for a cluster-glue
+    plugin that cannot run here: Pacemaker then prints metadata without parameters.
     """
     root = _parse_xml(xml)
     if fencing and root.find("parameters") is None:
@@ -77,7 +77,7 @@ def parse(xml: str, *, fencing: bool = False) -> Metadata:
 
 
 def problems(metadata: Metadata, params: Mapping[str, str], place: str) -> list[Problem]:
-    """Return what is wrong with the parameters of a resource, which stand at ``place``."""
+    """Return a resource's invalid, unknown and missing ``params``; ``place`` locates them."""
     problems = []
     for name, value in params.items():
         option = metadata.parameters.get(name)
@@ -96,11 +96,11 @@ def problems(metadata: Metadata, params: Mapping[str, str], place: str) -> list[
 def unique_problems(
     metadata: Metadata, uses: Sequence[tuple[str, Mapping[str, str]]]
 ) -> list[Problem]:
-    """Return which resources of one agent are not told apart by a unique group.
+    """Return a problem for each resource that repeats another's values of unique parameters.
 
-    ``uses`` are place and parameters of each resource. A group counts for a resource that
-    sets one of its parameters: defaults often hold the resource's own id. Nothing is said
-    of fencing devices: several for one machine, each for other targets, are good practice.
+    ``uses`` has the location and parameters of each resource of one agent. A unique group is
+    checked only if the resource sets one of its parameters: defaults often contain the resource id.
+    Fence devices are skipped: several for one machine, with different targets, are good practice.
     """
     if metadata.fencing:
         return []
@@ -131,7 +131,7 @@ def short_timeouts(
     """Return notes on operations whose timeout is less than the agent advises.
 
     ``ops`` are name and attributes of each operation. An operation without a timeout is
-    none of them: it takes the cluster's default.
+    skipped: it takes the cluster's default.
     """
     notes = []
     for name, attributes in ops:
@@ -150,7 +150,7 @@ def short_timeouts(
 
 
 def _parse_xml(xml: str) -> Any:
-    """The declaration is cut off too: the text is no longer in the encoding it names."""
+    """Parse the <resource-agent> element, without the declaration: the text is already decoded."""
     begin = xml.find("<resource-agent")
     if begin < 0:
         raise KvmhaError("not agent metadata: <resource-agent> is missing")
@@ -184,7 +184,7 @@ def _parameter(item: Any, fencing: bool) -> Parameter:
 
 
 def _plausible_type(kind: str, default: str | None) -> str:
-    """A default that is not of the type tells that the type is wrong: an integer ``5s``."""
+    """Return ``kind``, or another type if the default does not fit, such as an integer ``5s``."""
     if kind == "select" or not default:
         return kind
     guesses = (kind, "duration", "score") if kind == "integer" else (kind,)
@@ -194,7 +194,7 @@ def _plausible_type(kind: str, default: str | None) -> str:
 
 
 def _more_than_boolean(description: str) -> bool:
-    """Tell whether a list of quoted values has a third one: "true", "safe", "false"."""
+    """Return True if ``description`` quotes "true", "false" and a non-boolean, such as "safe"."""
     quoted = set(re.findall(r'"(\w+)"', description))
     strange = {value for value in quoted if not typed_values.fits(Parameter("boolean"), value)}
     return {"true", "false"} <= quoted and bool(strange)
@@ -217,7 +217,7 @@ def _unknown_parameter(metadata: Metadata, name: str, where: str) -> Problem | N
 
 
 def _missing_parameters(metadata: Metadata, params: Mapping[str, str], place: str) -> list[Problem]:
-    """A parameter is also there under the name that it made obsolete, or was replaced by."""
+    """Return a problem for each missing required parameter; its obsolete name also counts."""
     problems = []
     given = {name for name, value in params.items() if value.strip()}
     if metadata.fencing:
@@ -242,7 +242,7 @@ def _canonical(metadata: Metadata, params: Mapping[str, str], name: str) -> str 
 
 
 def _advised_timeout(metadata: Metadata, name: str, attributes: Mapping[str, str]) -> str | None:
-    """Of several actions of a name (monitors), the one of that role and depth, or the first."""
+    """Return the agent's timeout for the action ``name``, preferring the same role and depth."""
     offered = [action for action in metadata.actions if action.name == name and action.timeout]
     role = typed_values.canonical("enumeration", attributes.get("role", ""))
     depth = attributes.get("OCF_CHECK_LEVEL", "0")

@@ -31,7 +31,7 @@ TIMED_OUT = 124
 def query(runner: Runner, cib_file: str | None = None) -> str | None:
     """Return the CIB's text, or None when Pacemaker does not run here.
 
-    ``cib_file`` is read as it is, by no program; it may be compressed (``.bz2``), as the
+    ``cib_file`` is read directly, without a command; it may be compressed (``.bz2``), as the
     scheduler's inputs are.
     """
     if cib_file is not None:
@@ -68,7 +68,7 @@ def require_cib(runner: Runner, cib_file: str | None = None) -> str:
 
 
 def send(runner: Runner, base: str, new: str, env: Mapping[str, str] | None = None) -> bool:
-    """Change the CIB from ``base`` to ``new``; return False when it is ``base`` no longer."""
+    """Patch the CIB from ``base`` to ``new``; return False if it has changed since ``base``."""
     argv, patch = ["cibadmin", "--patch", "--xml-pipe"], cib_patch.between(base, new)
     try:
         done = runner.run(argv, ok=(0, TOO_OLD), stdin=patch, env=env)
@@ -84,7 +84,7 @@ def send(runner: Runner, base: str, new: str, env: Mapping[str, str] | None = No
 
 
 def unpin(runner: Runner, root: Any, resources: Collection[str]) -> None:
-    """Delete the pins that ``resources`` have in the CIB ``root``, and wait until they are gone."""
+    """Delete the node attributes that pin ``resources`` after a failed migration, and wait."""
     pins = {key: value for key, value in history.pins(root).items() if key[0] in resources}
 
     def left() -> str:
@@ -98,7 +98,7 @@ def unpin(runner: Runner, root: Any, resources: Collection[str]) -> None:
 
 
 def clear_failures(runner: Runner, resource: str) -> None:
-    """Have Pacemaker try ``resource`` again; it seems to give up until the fail count is gone."""
+    """Clean up ``resource``, and wait for its fail count to go: until then it seems given up."""
 
     def counted() -> str:
         root = cib.parse(require_cib(runner))

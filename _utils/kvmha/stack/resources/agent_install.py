@@ -35,7 +35,7 @@ _SCRIPTS = {
 
 
 def plan(spec: ClusterSpec) -> Plan:
-    """Return the agents that are missing or differ; a cluster without storage needs none."""
+    """Plan to install missing or outdated resource agents; a cluster without storage needs none."""
     if not watched(spec):
         return Plan()
     found = {name: files.read(FOLDER / name) for name in _SCRIPTS}

@@ -21,8 +21,8 @@ from kvmha.stack.resources.transition.transition import BUSY_SECONDS, TRIES, pla
 _HOLD_SECONDS, _HOLD_SECONDS_PER_VM = 180, 3
 _CHECK_SECONDS = 120.0
 
-# In a session of its own, so that it runs to its end when the job is killed. Only if this host dies
-# meanwhile do the holds stay, until they expire. Arguments: the XPath of the holds, then each
+# Runs in its own session, so that it finishes even if the job is killed. If this host dies, the
+# holds (``is-managed=false``) stay until they expire. Arguments: the XPath of the holds, then each
 # resource with the XPath of its history. The first wait is for the monitors to be cancelled.
 _SWITCH = """
 trap '' PIPE
@@ -41,10 +41,10 @@ cibadmin --delete-all --force --xpath "$holds"
 
 
 def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None]) -> None:
-    """Make those changes of ``desired`` that would restart VMs for no reason.
+    """Apply the agent and parameter changes in ``desired`` that need no restart of the resource.
 
-    Also finishes a switch that was interrupted. Raises KvmhaError, and changes no agent, unless
-    every node has kvmha's.
+    Also finishes an interrupted switch. Raises KvmhaError, and changes no agent, unless every node
+    has kvmha's agents installed.
     """
     for _ in range(TRIES):
         pacemaker.settle(runner, BUSY_SECONDS, on_progress)
@@ -61,7 +61,10 @@ def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None
 
 
 def _require_agent(runner: Runner, kind: str) -> None:
-    """A node without the agent would report its resources as stopped: they would start twice."""
+    """Raise KvmhaError unless a probe finds kvmha's agent ``kind`` on every cluster member.
+
+    A node without the agent would report the resources as stopped, and they could start twice.
+    """
     now = time.time()
     answers: dict[str, bool | None] = {}
 
@@ -83,13 +86,19 @@ def _require_agent(runner: Runner, kind: str) -> None:
 
 
 def run(runner: Runner, desired: DesiredCib) -> None:
-    """Hold, change, probe and release; do nothing if the CIB changes before that begins."""
+    """Unmanage the resources, change their definitions, reprobe them, and manage them again.
+
+    Does nothing if the CIB changes between reading and patching it.
+    """
     base = pacemaker.require_cib(runner)
     send(runner, base, switch.edit(base, desired))
 
 
 def send(runner: Runner, base: str, edited: switch.Edited) -> bool:
-    """Do the same for an edit of the CIB ``base``; return False if it is ``base`` no longer."""
+    """Apply ``edited`` while the resources are unmanaged, then reprobe and manage them again.
+
+    Returns False, with nothing changed, if the CIB has changed since ``base``.
+    """
     root = cib.parse(base)
     seconds = _HOLD_SECONDS + _HOLD_SECONDS_PER_VM * len(edited.switched)
     switch.begin(root, edited, time.time() + seconds)

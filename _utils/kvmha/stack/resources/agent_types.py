@@ -1,4 +1,4 @@
-"""A CIB's parameters held against what the agents that are installed here say of them."""
+"""Validates the CIB's resource parameters against the metadata of the installed agents."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from kvmha.stack.resources.agents import (
 )
 
 _PRIMITIVES = ("primitive", "template")
-# kvmha's agents are planned before they are installed: what describes their parameters instead.
+# kvmha's agents are planned before they are installed: use the stock agent's metadata, if any.
 _DESCRIBED_BY = {
     retry.AGENT: "",
     virtual_domain.AGENT: virtual_domain.STOCK,
@@ -35,10 +35,10 @@ _DESCRIBED_BY = {
 }
 
 
-class Typed:
-    """The types of parameters, from the agents' own metadata.
+class ParameterChecker:
+    """Compares and validates resource parameters by the types in the agents' metadata.
 
-    With ``refuse`` false, what agents would not take is a note and no mistake.
+    With ``refuse=False``, invalid parameters produce notes instead of errors.
     """
 
     def __init__(self, catalogue: Catalogue, *, refuse: bool = True) -> None:
@@ -46,7 +46,7 @@ class Typed:
         self._refuse = refuse
 
     def same(self, owner: Any, name: str, value: str, other: str) -> bool:
-        """Compare two values as the agent would read them; as text where it is not known."""
+        """Return True if two values of a parameter are equal by its type, or else as text."""
         agent = _agent(owner)
         metadata = self._catalogue.metadata(agent) if agent else None
         known = metadata.parameters.get(name) if metadata else None
@@ -55,7 +55,7 @@ class Typed:
         return typed_values.same(known, value, other) if known else value == other
 
     def check(self, root: Any, changes: Iterable[Change]) -> Judgement:
-        """Return the mistakes in what ``changes`` touch, and what could not be looked at."""
+        """Validate the objects that ``changes`` affect; return problems, and notes on skips."""
         touched = {"/".join(change.address.split("/")[:2]): change for change in changes}
         checked = self._catalogue.check(list(_agent_uses(root, touched)))
         problems = [
@@ -75,7 +75,7 @@ def _object_address(place: str) -> str:
 
 
 def _agent_uses(root: Any, touched: Iterable[str]) -> Iterator[AgentUse]:
-    """Yield every use of each agent that a touched primitive has: values may have to differ."""
+    """Yield all primitives that share an agent with a changed one, to check unique parameters."""
     primitives = [primitive for primitive in root.iter(*_PRIMITIVES) if _agent(primitive)]
     agents = {_agent(primitive) for primitive in primitives if _address(primitive) in touched}
     for primitive in primitives:
@@ -135,7 +135,7 @@ def _dereference(element: Any) -> Any:
 def _touched_options(
     root: Any, touched: Iterable[str]
 ) -> Iterator[tuple[Vocabulary, str, dict[str, str]]]:
-    """Yield Pacemaker's own options among those touched, with what knows them and their place."""
+    """Yield the changed cluster properties and resource defaults, with schema and address."""
     for path, vocabulary, place in (
         ("crm_config/cluster_property_set", PROPERTIES, "cib:property"),
         ("rsc_defaults/meta_attributes", META_ATTRIBUTES, "cib:rsc_defaults"),
@@ -150,9 +150,9 @@ def _touched_options(
 
 
 def _drop_unknown_names(problems: Iterable[Problem]) -> list[Problem]:
-    """Leave out names that Pacemaker does not know, and that are not nearly one it knows.
+    """Drop the problems about unknown option names, unless a name looks like a typo.
 
-    Such an option is somebody's own: it is kept and ignored.
+    Such an option is user-defined: Pacemaker keeps and ignores it.
     """
     return [
         problem for problem in problems if problem.code != pacemaker_options.UNKNOWN or problem.hint

@@ -35,12 +35,14 @@ def plan(
     losses: bool = False,
     after: DesiredCib | None = None,
 ) -> Plan:
-    """Return what would change in the CIB, and as notes what the cluster would then do.
+    """Plan the changes to the CIB, with notes on how the cluster would react.
 
-    Without a running cluster the plan is made from an empty CIB. One program when nothing is to
-    change, three otherwise, four when something would be disturbed. With ``losses`` also what would
-    then not run without one of the nodes, for a program more and one for each node. ``after`` is
-    what will be in the CIB when this is done. Raises KvmhaError when Pacemaker would not accept it.
+    Without a running cluster, the plan starts from an empty CIB. ``after`` is a configuration that
+    will have been applied first. ``losses`` adds notes on the resources that could not run after
+    the loss of a node. Raises KvmhaError if Pacemaker would not accept the result.
+
+    Runs one command without changes, three with changes, and four if resources are disturbed.
+    ``losses`` adds one, and one for each node.
     """
     base, edit = query(runner, cib_file), _Edit(runner, desired, is_preview=True)
     proposal = edit(switch.edit(base, after).simulated if base and after else base)
@@ -56,16 +58,16 @@ def plan(
 def export(
     runner: Runner, secrets: Mapping[str, str], cib_file: str | None = None, text: str = ""
 ) -> dict[str, Any]:
-    """Return what the pillar's key ``cib`` has to say to get ``text``, or the CIB that stands.
+    """Convert the CIB in ``text``, in ``cib_file`` or of the cluster to the pillar key ``cib``.
 
-    Of ``secrets`` only the keys are said. Raises InvalidInput with everything that cannot be
-    said, and KvmhaError when Pacemaker does not run here and no file is named.
+    Values in ``secrets`` are replaced by their keys. Raises InvalidInput listing everything that
+    the pillar cannot express, and KvmhaError if Pacemaker does not run here and no file is given.
     """
     return desired_xml.export(cib.parse(text or require_cib(runner, cib_file)), secrets)
 
 
 def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = None) -> list[Any]:
-    """Return what operators did on purpose but ``desired`` does not say; see ``cib_archive``.
+    """Return the operators' manual overrides in the CIB that ``desired`` lacks; see ``archive``.
 
     Raises KvmhaError when Pacemaker does not run here and no file is named.
     """
@@ -74,13 +76,13 @@ def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = Non
 
 
 def unmanaged(runner: Runner, desired: DesiredCib) -> tuple[str, ...]:
-    """Return the addresses of what ``unmanaged: remove`` would delete; see ``MergeResult.kept``."""
+    """Return the addresses of the CIB objects that ``unmanaged: remove`` would delete."""
     text = query(runner)
     return () if text is None else cib_merge.merge(text, desired).kept
 
 
 def losses(runner: Runner, cib_file: str | None = None) -> dict[str, list[str]]:
-    """Return what would not run without one of the nodes, as all is now; ``simulation.losses``.
+    """Simulate the loss of each node, and return the resources that could then not run.
 
     Raises KvmhaError when Pacemaker does not run here and no file is named.
     """
@@ -98,13 +100,14 @@ def apply(
     check: Approval = lambda _: None,
     on_progress: Callable[[str], None] = lambda _: None,
 ) -> tuple[Plan, Plan]:
-    """Bring the CIB to ``desired`` with one patch; return what was changed, and what is left.
+    """Update the CIB to ``desired`` with one patch; return the changes made, and those left.
 
-    With ``expect``, the digest of a plan that was shown, another plan raises StalePlan; the epoch
-    is no part of that digest, since a change elsewhere in the CIB does no harm. Raises Refused for
-    a plan above ``allow``, and KvmhaError when Pacemaker does not run here. Waits only if a VM or
-    an address moves. One program when nothing is to change, else three, or four where something
-    runs. A live cluster with VMs needs ``switch_agents``: see ``agent_switch``.
+    Raises StalePlan if ``expect`` is given and is not the plan's digest. The digest omits the CIB's
+    epoch, since unrelated changes do no harm. Raises Refused if the impact exceeds ``allow``, and
+    KvmhaError if Pacemaker does not run here. Waits only if a VM or an IP address moves. A live
+    cluster with VMs needs ``switch_agents``: see ``agent_switch``.
+
+    Runs one command without changes, three with changes, and four if resources are running.
     """
 
     def approved(todo: Plan) -> None:
@@ -137,10 +140,11 @@ def _apply_to_file(edit: _Edit, approved: Approval, path: str) -> Plan:
     raise KvmhaError(f"{path} was changed by others {TRIES} times", hint="repeat the command")
 
 
-def _mounted_first(base: str, new: str) -> str:
-    """Return ``new`` without the orders of existing VMs after a cluster filesystem that is new.
+def _without_new_mount_orders(base: str, new: str) -> str:
+    """Return ``new`` without the constraints that order existing VMs after a new filesystem.
 
-    An earlier stage mounts it. The scheduler would see both in one step, and restart those VMs.
+    An earlier stage mounts that cluster filesystem. The simulation would see both changes in one
+    transition, and predict a restart of those VMs.
     """
     known = set(cib.view(base).xpath("configuration/resources/*/@id"))
     mounts = "configuration/resources/clone[primitive[@provider='kvmha'][@type='Filesystem']]/@id"
@@ -156,9 +160,10 @@ def _mounted_first(base: str, new: str) -> str:
 
 @dataclass
 class _Edit:
-    """The edit that brings a CIB to ``desired``; it remembers its last ``proposal``.
+    """A callable that merges ``desired`` into a CIB, and remembers its last ``proposal``.
 
-    If that ``switches`` resources and the caller ``can_switch``, the CIB is left as it is for now.
+    If resources must change without a restart (``switches``) and the caller will do that
+    (``can_switch``), the CIB is returned unchanged.
     """
 
     runner: Runner
@@ -171,11 +176,11 @@ class _Edit:
     _judged: object = None
 
     def __call__(self, base: str | None) -> Proposal:
-        """Edit and judge ``base``; None stands for a cluster that does not run yet.
+        """Edit and check the CIB ``base``; None stands for a cluster that does not run yet.
 
-        If another's change has overtaken the last proposal, the same changes are not judged again
-        while all resources are as they were: the other could as well have come a moment after ours.
-        Judging takes longer than all the rest, and whoever writes in that time wins.
+        After a concurrent change, the same edits are not checked again if the status section is
+        unchanged: that change could as well have come just after ours. The check is the slowest
+        part, and any write during it would force another retry.
         """
         desired = self.desired
         if base is None and desired.by_memory:  # the hosts of a new cluster will record theirs
@@ -183,14 +188,14 @@ class _Edit:
         edited = switch.edit(base or cib.EMPTY, desired)
         case = edited.changes, (base or "").rpartition("</configuration>")[2]
         if case != self._judged:
-            self.proposal, self._judged = self._judge(base, edited), case
+            self.proposal, self._judged = self._check(base, edited), case
         self.base, self.switches = base, bool(edited.switched and edited.changes)
         self.proposal = replace(self.proposal, new=edited.text)
         if base and (not edited.changes or (self.switches and self.can_switch)):
             return Proposal(base, self.proposal.plan)
         return self.proposal
 
-    def _judge(self, base: str | None, edited: switch.Edited) -> Proposal:
+    def _check(self, base: str | None, edited: switch.Edited) -> Proposal:
         plan = Plan(edited.changes, "cib", edited.notes)
         if plan:
             refuse_second(base or "", edited.text)
@@ -204,7 +209,11 @@ class _Edit:
             plan = plan.noted(f"{NOT_RUNNING_HERE}: planned from an empty CIB")
         elif plan:
             owners = self.desired.owners if self.is_preview or cib.anything_started(base) else None
-            new = _mounted_first(base, edited.simulated) if self.is_preview else edited.simulated
+            new = (
+                _without_new_mount_orders(base, edited.simulated)
+                if self.is_preview
+                else edited.simulated
+            )
             proposal = with_impact(self.runner, plan, base, new, owners)
             if self.desired.by_memory:
                 shortage.refuse(base, proposal, self.desired.aside)
@@ -212,7 +221,7 @@ class _Edit:
         return Proposal(edited.text, plan)
 
     def marks(self, *, live: bool) -> Iterable[str]:
-        """Return notes about operators' marks; not before a patch, since this reads files."""
+        """Return notes on operators' overrides. Reads files, so do not call it before a patch."""
         if self.base is None:
             return ()
         return archive.notes(self.base, self.proposal.new, self.desired.tree, live=live)

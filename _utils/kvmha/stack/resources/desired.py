@@ -1,7 +1,7 @@
-"""The CIB objects that a ClusterSpec wants, part by part.
+"""Builds the desired CIB of a ClusterSpec, in stages.
 
-The parts are cumulative, since each stands on the one before: ``fencing``, ``locking``,
-``filesystems``, ``vms``. What they are made of is said in ``kvmha.stack.resources.shorthands``.
+The stages ("parts") are cumulative, since each depends on the one before: ``fencing``, ``locking``,
+``filesystems``, ``vms``. ``kvmha.stack.resources.shorthands`` defines their contents.
 """
 
 from __future__ import annotations
@@ -34,11 +34,11 @@ def build(
     *,
     sctp: bool = True,
 ) -> DesiredCib:
-    """Return what is to be in the CIB for ``part`` and all parts before it.
+    """Return the desired CIB for the stage ``part`` and all stages before it.
 
-    ``fencing_agent`` is the platform's ``stonith`` type for SBD; ``secrets`` are the values
-    that ``secrets`` in the spec name; ``sctp`` tells whether DLM can speak that. Raises KvmhaError
-    for an unknown ``part``.
+    ``fencing_agent`` is the platform's ``stonith`` type for SBD. ``secrets`` has the values of the
+    secrets that the spec refers to. ``sctp`` is True if DLM can use SCTP. Raises KvmhaError for an
+    unknown ``part``.
     """
     if part not in PARTS:
         raise KvmhaError(f"part: {part!r} is not a part of the CIB", hint=", ".join(PARTS))
@@ -73,7 +73,7 @@ def build(
 def by_part(
     spec: ClusterSpec, changes: Iterable[Change], parts: Sequence[str] = PARTS
 ) -> dict[str, tuple[Change, ...]]:
-    """Return which of ``changes`` each of ``parts`` makes: what none wants goes with the last."""
+    """Assign each change to the first stage in ``parts`` that defines its object, or the last."""
     shares: dict[str, list[Change]] = {part: [] for part in parts}
     objects = functools.cache(lambda part: set(map(_object, _addresses(spec, part))))
     for change in changes:
@@ -93,7 +93,7 @@ def _object(of_value: str) -> str:
 
 
 def without(resources: Iterable[str]) -> DesiredCib:
-    """Return what takes ``resources`` out of the CIB and leaves all else in it alone."""
+    """Return a desired CIB that removes ``resources`` and changes nothing else."""
     return DesiredCib(encode(Cib(), "configuration"), gone=tuple(resources))
 
 
@@ -106,9 +106,9 @@ def of_words(
     secrets: Mapping[str, str] | None = None,
     types: Types | None = None,
 ) -> DesiredCib:
-    """Return what ``cib`` says as it is to be in the CIB, without anything of our own.
+    """Convert the model ``cib`` to a desired CIB, without adding kvmha's generated objects.
 
-    Raises InvalidInput when it says an id twice.
+    Raises InvalidInput if an id occurs twice.
     """
     tree = encode(cib, "configuration", secrets)
     if again := repeated(tree):
@@ -122,7 +122,10 @@ def of_words(
 
 
 def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
-    """Return the protocol of DLM, unless the pillar says it: a change stops all shared storage."""
+    """Return the (resource, parameter) pairs that are set only when the resource is created.
+
+    That is DLM's protocol, unless the pillar sets it: a change would stop all shared storage.
+    """
     own_params = {
         name
         for resource in flatten(spec.cib.resources)
@@ -134,13 +137,13 @@ def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
 
 
 def _former_fencing(spec: ClusterSpec) -> Iterator[Former]:
-    """Yield what we set for other nodes."""
+    """Yield the fencing settings to remove, which suit another node count or SBD mode."""
     if "fencing" not in spec.as_found:
         yield from (Former(*setting) for setting in fencing.former(spec))
 
 
 def _former_params(spec: ClusterSpec) -> Iterator[Former]:
-    """Yield the VMs' parameters for what is switched off; an earlier part would restart them."""
+    """Yield the VM parameters of disabled features; an earlier stage would restart the VMs."""
     for vm in spec.vms:
         param = functools.partial(Former, vm.resource, "instance_attributes")
         if vm.monitor is None and spec.filesystem_of(vm) is not None:

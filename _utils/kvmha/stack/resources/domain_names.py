@@ -1,4 +1,4 @@
-"""The VMs whose resources kvmha did not name, with the names in their domain XML."""
+"""Finds the domain names of VM resources that kvmha did not create, and refuses duplicates."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from kvmha.stack.resources.domains import PAGE, configs, file_name
 
 
 def adopted(cib: str) -> dict[str, str]:
-    """Return resource -> domain for the VMs in the text ``cib`` that are not ``vm-NAME``.
+    """Map resource id to domain name for the VMs in ``cib`` whose id is not ``vm-NAME``.
 
-    Where the XML cannot be read here, the name of its file counts.
+    If the domain XML is unreadable here, its file name is used.
     """
     return {
         resource: _name_in(config) or file_name(config)

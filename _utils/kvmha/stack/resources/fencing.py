@@ -1,4 +1,4 @@
-"""Fencing in Pacemaker's words: ``fencing-sbd``, ``fencing-<name>``, levels, and properties."""
+"""Builds the CIB's fence devices, fencing levels and fencing properties from the pillar."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SBD_ID = f"fencing-{SBD}"
 # Each SBD agent's parameter for its disks. Without it, external/sbd reads the node's sbd settings.
 DISK_PARAMS = {"fence_sbd": "devices", "external/sbd": "sbd_device"}
 
-# What keeps two nodes from fencing each other at once; taken out again at three nodes
+# These settings prevent a fence race between two nodes, and are removed with three or more
 # (SUSE's `crm cluster health sbd` enforces the first three).
 DELAY_MAX = {"pcmk_delay_max": "30s"}
 PRIORITY_DELAY = {"priority-fencing-delay": "60s"}
@@ -27,7 +27,7 @@ DELAY_BASE = {"pcmk_delay_base": "15s"}
 # After ten failed fencings, Pacemaker tries again only at an event or after this time.
 RECHECK = "2min"
 
-# Agents that cut a node off from disks: it has to be let in again before anything starts there
+# Agents that cut a node off from disks: it has to be unfenced before anything starts there
 # (Pacemaker Explained, "Unfencing"; Pacemaker 1.1 does not see it from their metadata).
 _UNFENCING = ("fence_mpath", "fence_scsi")
 
@@ -35,13 +35,13 @@ _UNFENCING = ("fence_mpath", "fence_scsi")
 # fails only when the disks hang. Disks that return errors are reported by kvmha's own status.
 # Unless the host check is named, the fencer changes to "status" when a first list fails.
 _BY_LIST = {"pcmk_monitor_action": "list", "pcmk_host_check": "dynamic-list"}
-# It is not restarted where the disks have just failed: a start that hangs holds up the cluster's
+# The SBD resource is not restarted where the disks have just failed: a start that hangs delays the
 # next transition, which may be the fencing of that node.
 _RECOVERY = {"migration-threshold": "1", "failure-timeout": "60s"}
 
 
 def properties(spec: ClusterSpec) -> dict[str, str]:
-    """Return the cluster's properties."""
+    """Return the cluster properties for fencing and quorum."""
     derived = timeouts.derive(spec)
     delay, alone = derived.priority_delay, derived.watchdog_fencing
     return {
@@ -68,7 +68,7 @@ def devices(spec: ClusterSpec, agent: str) -> list[Resource]:
 
 
 def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
-    """Return the resource of SBD, which comes through the loss of its disks.
+    """Return the SBD fence resource, configured to survive the loss of its disks.
 
     Every node fences with it, wherever it runs and even while it has failed everywhere
     (``cib_device_update`` in Pacemaker's fencer). So it needs no clone.
@@ -108,10 +108,10 @@ def _device(spec: ClusterSpec, device: FencingDevice) -> Resource:
 
 
 def delays_of(spec: ClusterSpec, device: FencingDevice) -> dict[str, str]:
-    """Return the delays of ``device``, said or derived.
+    """Return the fencing delay parameters of ``device``, configured or default.
 
-    Of two nodes the first is fenced a little later where the second can be fenced without it,
-    so that it wins a race; a device of both delays at random.
+    The defaults apply to two-node clusters. A device for the first node alone gets a fixed delay,
+    so that this node wins a fence race. A device for both nodes gets a random delay.
     """
     names = [node.name for node in spec.nodes]
     base = DELAY_BASE if timeouts.are_two(spec) and device.targets == (names[0],) else {}
@@ -124,7 +124,7 @@ def delays_of(spec: ClusterSpec, device: FencingDevice) -> dict[str, str]:
 
 
 def levels(spec: ClusterSpec) -> tuple[FencingLevel, ...]:
-    """Return the topology: one level of Pacemaker's for each node of each level."""
+    """Return the fencing topology: one entry for each configured level and target node."""
     return tuple(
         FencingLevel(
             target=node,
@@ -137,15 +137,15 @@ def levels(spec: ClusterSpec) -> tuple[FencingLevel, ...]:
 
 
 def _device_id(spec: ClusterSpec, name: str) -> str:
-    """``watchdog`` is Pacemaker's own device: a node's watchdog, waited for."""
+    """Return the device's id in the topology; diskless SBD is Pacemaker's built-in ``watchdog``."""
     return "watchdog" if name == SBD and spec.fencing.diskless else resource_id(name)
 
 
 def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str | None]]:
-    """Yield owner, kind of set, name and value of what other circumstances had us set.
+    """Yield the owner, set tag, name and value of each obsolete fencing setting to remove.
 
-    That is what two nodes want, where there are more; and what SBD wants without disks, where
-    it has some, or is not used at all. Any wait for watchdogs goes: without SBD, Pacemaker exits.
+    These are the two-node delays in a larger cluster, and ``stonith-watchdog-timeout`` without
+    diskless SBD. The latter is removed whatever its value: without SBD, Pacemaker exits.
     """
     if not timeouts.are_two(spec):
         for owner, tag, params in (

@@ -1,4 +1,4 @@
-"""How VMs with ``state: absent`` are stopped: together, and each in its own time."""
+"""Stops the VMs with ``state: absent`` in parallel, each with its own stop timeout."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ def stop(root: Any, vms: Sequence[Vm]) -> None:
 
 
 def with_stop_timeouts(plan: Plan, root: Any, vms: Sequence[Vm]) -> tuple[Plan, DesiredCib | None]:
-    """Return ``plan`` with the pillar's ``stop_timeout`` in its impact, and what sets that.
+    """Return ``plan`` with the pillar's ``stop_timeout`` in its impact, and the CIB that sets it.
 
-    Only for VMs that the plan stops, and that name another time than the CIB ``root`` has. The time
-    for a forced stop stays.
+    Covers only the VMs that the plan stops and whose timeout differs in the CIB ``root``. The time
+    for the forced stop is unchanged.
     """
     known, impact, resources = services.of_cib(root), list(plan.impact), []
     for vm, primitive in _primitives(root, vms):

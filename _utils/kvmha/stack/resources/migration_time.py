@@ -18,9 +18,9 @@ _FEW = 16  # VMs whose starts and stops ``deadlines.resources`` covers
 
 
 def to_target(spec: ClusterSpec, vm: Vm) -> timedelta:
-    """Return the timeout for ``vm`` to leave its host while other migrations share the link.
+    """Return the ``migrate_to`` timeout of ``vm``, allowing for parallel migrations.
 
-    The link is taken to carry 1 Gbit/s, or the bandwidth of one migration if that is more.
+    The link is assumed to carry 1 Gbit/s, or the bandwidth limit of one migration if that is more.
     """
     own = str(vm.params.get("migration_speed", ""))
     most = (int(own) if own.isdecimal() else 0) or spec.libvirt.migration.bandwidth or _GIGABIT
@@ -35,27 +35,31 @@ def to_empty(spec: ClusterSpec) -> timedelta:
         max(vm.stop_timeout + vm.forced_stop_timeout for vm in spec.vms if vm.tier == tier)
         for tier in {vm.tier for vm in spec.vms}
     )
-    return sum(stops, _of_all(spec))
+    return sum(stops, _to_move_all(spec))
 
 
 def to_settle(spec: ClusterSpec) -> int:
     """Return the seconds for the cluster to finish a change that may move all VMs."""
-    return (_of_all(spec) + spec.deadlines.resources) // SECOND
+    return (_to_move_all(spec) + spec.deadlines.resources) // SECOND
 
 
 def shutdown_minutes(spec: ClusterSpec) -> int:
     """Return the minutes that Pacemaker gets to empty a host that shuts down."""
-    needed = (to_empty(spec) + spec.deadlines.resources) / MINUTE if _of_all(spec) else 0
+    needed = (to_empty(spec) + spec.deadlines.resources) / MINUTE if _to_move_all(spec) else 0
     return next((step for step in SHUTDOWN_STEPS if step >= needed), SHUTDOWN_STEPS[-1])
 
 
-def _of_all(spec: ClusterSpec) -> timedelta:
+def _to_move_all(spec: ClusterSpec) -> timedelta:
     """Return the time for all VMs to leave one host; at worst, the slowest begins last."""
     *others, slowest = sorted(to_target(spec, vm) for vm in spec.vms if vm.migrate) or [ZERO]
-    return rounded_down(sum(others, ZERO) // at_once(spec), MILLISECOND) + slowest + _in_turn(spec)
+    return (
+        rounded_down(sum(others, ZERO) // at_once(spec), MILLISECOND)
+        + slowest
+        + _to_start_serially(spec)
+    )
 
 
-def _in_turn(spec: ClusterSpec) -> timedelta:
+def _to_start_serially(spec: ClusterSpec) -> timedelta:
     """Return the time to start or restart many VMs: a busy host runs one action at a time."""
     times = sorted(
         vm.start_timeout + (ZERO if vm.migrate else vm.stop_timeout + vm.forced_stop_timeout)
@@ -65,9 +69,9 @@ def _in_turn(spec: ClusterSpec) -> timedelta:
 
 
 def at_once(spec: ClusterSpec) -> int:
-    """Return how many migrations share a link.
+    """Return the maximum number of parallel migrations.
 
-    Without a limit, all VMs do. Their number is rounded up, so that one more rarely changes it.
+    Without a limit, it is the number of VMs rounded up, so that adding a VM rarely changes it.
     """
     limit = spec.cib.property("migration-limit")
     if limit is None:

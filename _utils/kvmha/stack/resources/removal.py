@@ -1,7 +1,7 @@
-"""Taking something that runs out of the cluster: it is stopped in its own time, then forgotten.
+"""Removes running resources from the cluster: first stops them, then deletes them from the CIB.
 
-Of a resource that is no longer in the CIB Pacemaker knows no timeout: its stop would have the
-default 20 s, and a node that takes longer would be fenced.
+Pacemaker does not know the timeouts of a deleted resource. Its stop would get the default of 20 s,
+and a node that takes longer would be fenced.
 """
 
 from __future__ import annotations
@@ -39,10 +39,10 @@ OnProgress = Callable[[str], None]
 
 @immutable
 class Removal:
-    """The ``plan`` to take ``vms`` out of the cluster.
+    """The ``plan`` to remove ``vms`` from the cluster.
 
-    ``timeouts`` has the ``stop_timeout`` of those that run with another one than the pillar's.
-    ``kept`` says what stays of them.
+    ``timeouts`` updates the stop timeouts that differ from the pillar's. ``kept`` has notes on
+    where the VMs' files remain.
     """
 
     plan: Plan
@@ -64,7 +64,7 @@ def stop(runner: Runner, resource: str) -> None:
 
 
 def former(spec: ClusterSpec, name: str) -> Vm:
-    """Return the VM ``name`` that the pillar calls absent; raise KvmhaError for any other."""
+    """Return the VM ``name``; raise KvmhaError unless it has ``state: absent`` in the pillar."""
     for vm in spec.former_vms:
         if vm.name == name:
             return vm
@@ -78,12 +78,14 @@ def former(spec: ClusterSpec, name: str) -> Vm:
 def plan_vm(
     runner: Runner, spec: ClusterSpec, vm: Vm, desired: DesiredCib, others: Allowance | None = None
 ) -> Removal:
-    """Return what it takes for the cluster to forget ``vm``; its disks and its XML stay.
+    """Plan to stop ``vm`` and remove it from the CIB; its disks and its XML stay.
 
-    ``desired`` is all that the pillar says of the CIB: others may stand on the VM until that is
-    there. All other absent VMs leave with it if ``others`` allows that, and none is refused.
-    Raises Refused for a VM that is unknown, since its name may be another's, mistyped. Within a
-    deployment, which gives ``others``, that is a note: only its plan may refuse.
+    ``desired`` is the whole desired CIB: until it is applied, other resources may depend on the VM.
+    A deployment passes ``others``, its allowed impact. All absent VMs are then removed together, if
+    that is allowed and none is refused.
+
+    Raises Refused for an unknown VM, since its name may be a typo. Within a deployment this is a
+    note instead: only the deployment's plan may refuse.
     """
     text = pacemaker.query(runner)
     if text is None:
@@ -99,7 +101,7 @@ def plan_vm(
             return Removal(Plan(notes=(str(unknown),)))
         return Removal(Plan(notes=(_kept(spec, vm),)))
     if others and len(present) > 1:
-        with suppress(KvmhaError):  # the step of the VM that it is about tells
+        with suppress(KvmhaError):  # the affected VM's own step reports the error
             together = _plan(runner, spec, present, desired, text)
             together.plan.refuse_above(others | Allowance(Disruption.RELOAD))
             return together
@@ -119,9 +121,9 @@ def _plan(
 
 
 def remove_vms(runner: Runner, removal: Removal, on_progress: OnProgress) -> Plan:
-    """Have the cluster stop the VMs side by side, and forget them; return what happened.
+    """Stop the VMs in parallel and delete their resources; return the changes made.
 
-    Raises KvmhaError for those that do not stop: they stay in the cluster.
+    Raises KvmhaError for VMs that do not stop: they stay in the cluster.
     """
     if removal.timeouts:
         change_live = partial(agent_switch.apply, runner, removal.timeouts, on_progress)
@@ -156,7 +158,7 @@ def _kept(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def _refuse_unknown(spec: ClusterSpec, vm: Vm, ids: Sequence[str]) -> None:
-    """Raise Refused when ``vm``, which is none of the resources ``ids``, has no folder."""
+    """Raise Refused if ``vm`` has no directory; ``ids`` are the resources to suggest instead."""
     mounts, places = host.mounts(), [filesystem.mount for filesystem in spec.storage.filesystems]
     if any(place not in mounts or Path(place, vm.name).is_dir() for place in places):
         return

@@ -1,4 +1,4 @@
-"""The cluster's state, with the prospects of the resources that Pacemaker has given up."""
+"""The cluster status, with the retry limits of the resources that Pacemaker has given up on."""
 
 from __future__ import annotations
 
@@ -13,9 +13,10 @@ from kvmha.stack.resources import retries
 def status_and_limits(
     runner: Runner, cib_file: str | None = None, *, timeout: float = 60.0
 ) -> dict[str, Any]:
-    """Return the status; the ``limits`` of given-up resources cost a second program.
+    """Return the cluster status, with ``limits`` for resources that Pacemaker has given up on.
 
-    See ``retries.limits``; ``retried`` lists those that the agent Retry looks after.
+    These need a second command: see ``retries.limits``. ``retried`` lists those of them that
+    kvmha's Retry agent tries again.
     """
     answer = pacemaker.status(runner, cib_file, timeout=timeout)
     text = pacemaker.query(runner, cib_file) if answer["given_up"] else None

@@ -26,7 +26,7 @@ def ordinary_memory() -> int:
 
 
 def plan(runner: Runner, spec: ClusterSpec, name: str, memory: int) -> Plan:
-    """Return the change of the capacity of this node, which has ``memory`` bytes."""
+    """Plan to record the memory capacity of this node, ``name``, which has ``memory`` bytes."""
     if not placement.is_measured(spec):
         return Plan()
     if base := live_cib.query(runner):
@@ -39,15 +39,15 @@ def plan(runner: Runner, spec: ClusterSpec, name: str, memory: int) -> Plan:
 def apply(
     runner: Runner, spec: ClusterSpec, name: str, memory: int, expect: str | None = None
 ) -> Plan:
-    """Do what ``plan`` says; all nodes may do so at once."""
+    """Record the memory capacity of node ``name`` in the CIB; all nodes may do so in parallel."""
     edit = partial(propose, runner, spec, name, memory)
     return transition(runner, edit, allowing(expect=expect), only_moves=True)
 
 
 def propose(runner: Runner, spec: ClusterSpec, name: str, memory: int, base: str) -> Proposal:
-    """Return the CIB ``base`` with the node's capacity, if the cluster places by memory.
+    """Return the CIB ``base`` with the node's capacity, if the cluster places VMs by memory.
 
-    A cluster without resources is new. More capacity has no price, like a host that returns.
+    A cluster without resources counts as new. An increase has no impact, like a host that returns.
     """
     root = cib.parse(base)
     configuration = root.find("configuration")

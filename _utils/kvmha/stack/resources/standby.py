@@ -35,9 +35,9 @@ class Switch:
 
 
 def standby(nodes: Sequence[str], reason: str) -> list[Switch]:
-    """Return the switches for a standby of ``nodes`` for one of REASONS; no ``reason`` ends it.
+    """Return the node attributes that put ``nodes`` into standby; an empty ``reason`` ends it.
 
-    The reason tells the next run which job was killed.
+    ``reason`` is one of REASONS. It is recorded so that the next run knows which job was killed.
     """
     if reason and reason not in REASONS:
         raise KvmhaError(f"reason: {reason!r} is unknown", hint=", ".join(REASONS))
@@ -48,16 +48,16 @@ def standby(nodes: Sequence[str], reason: str) -> list[Switch]:
 
 
 def stop_all(on: bool) -> list[Switch]:
-    """Return the switch that stops all resources in order, or lets them start."""
+    """Return the setting that turns the cluster property ``stop-all-resources`` on or off."""
     return [Switch("stop-all-resources", on)]
 
 
 def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
-    """Return the changes of ``switches``, priced by the VMs and addresses that they interrupt.
+    """Plan to set ``switches``, with the impact on the VMs and IP addresses they interrupt.
 
-    A node that leaves standby is planned as if it had joined. Raises Refused, with all reasons,
-    where a node would not get empty, a VM would find no other place, or a node would be fenced.
-    A pinned VM needs no other place: it stops, and Pacemaker starts it when the standby ends.
+    A node that leaves standby is planned as if it had joined. Raises Refused, with all reasons, if
+    a node would keep resources, a VM could run nowhere else, or a node would be fenced. A pinned VM
+    is exempt: it stops, and Pacemaker starts it when the standby ends.
     """
     return _propose(runner, switches, pacemaker.require_cib(runner)).plan
 
@@ -149,13 +149,13 @@ def _fates_of_pinned(todo: Plan, pins: Mapping[str, str], emptied: set[str]) -> 
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
-    """Return ``change`` with its price; the attributes that only keep a reason have none."""
+    """Return ``change`` with its impact on ``name``; attributes that record a reason have none."""
     is_reason = change.address.rpartition("/")[2].removeprefix("kvmha-") in REASONS
     return change if is_reason else change.hitting(name, cost)
 
 
 def _set(root: Any, switch: Switch) -> Change | None:
-    """Edit the CIB ``root``; return the change, None where it is so already."""
+    """Apply ``switch`` to the CIB ``root``; return the change, or None if it is already set."""
     if switch.node:
         owners = root.xpath("configuration/nodes/node[@uname=$name]", name=switch.node)
         tag, where = "instance_attributes", f"node/{switch.node}/attribute"
@@ -170,7 +170,7 @@ def _set(root: Any, switch: Switch) -> Change | None:
 
 
 def _obstacles(proposal: Proposal, emptied: set[str], pinned: Collection[str]) -> list[str]:
-    """Return why the nodes ``emptied`` cannot be; the empty name stands for all of them."""
+    """Return why the nodes in ``emptied`` cannot be evacuated; "" stands for all nodes."""
     reasons = [
         f"{name} would stay on {node}: it is unmanaged or blocked"
         for name, nodes in proposal.after.items()

@@ -31,8 +31,8 @@ SAN_NAMES = ("/dev/disk/by-id/", "/dev/mapper/")
 class Watched:
     """A filesystem, volume group or LUN, with the disks that a host must be able to read.
 
-    ``holds`` are mount points and exclusive volumes. A host cannot release them without the disks,
-    so it is fenced if it has one in use.
+    ``holds`` are mount points and exclusive volumes. A host that has lost the disks cannot release
+    them, so it is fenced if it has one in use.
     """
 
     name: str
@@ -61,7 +61,7 @@ def needed_by(spec: ClusterSpec, vm: Vm) -> list[str]:
 
 
 def resources(spec: ClusterSpec) -> list[Resource]:
-    """Return the clone that reads the disks; without failover it only reports them."""
+    """Return the clone that monitors the disks; with storage failover off it only reports."""
     storage = watched(spec)
     if not storage:
         return []
@@ -80,9 +80,10 @@ def constraints(spec: ClusterSpec, vm: Vm) -> Iterator[Constraint]:
 
 
 def mount_constraints(spec: ClusterSpec) -> Iterator[Constraint]:
-    """Yield the bans of single mounts from hosts that have lost them; their VMs follow them.
+    """Yield constraints that ban each single-host mount from hosts that have lost its disks.
 
-    Cluster filesystems need none: a host that loses one is fenced, and cannot mount it afterwards.
+    Its VMs follow it. Cluster filesystems need none: a host that loses one is fenced, and cannot
+    mount it afterwards.
     """
     single = (each for each in spec.storage.filesystems if not each.is_shared)
     return (_ban(each.resource, _filesystem(spec, each).name) for each in single)
@@ -104,7 +105,7 @@ def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
 
 
 def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list[str]]:
-    """Return its volume groups and LUNs. With ``avoid``, ``domain`` may name local disks."""
+    """Return the VM's volume groups and LUNs; with ``avoid``, raw XML disks count as local."""
     volumes = [model_volumes.lookup(spec, disk.volume) for disk in vm.disks]
     luns = [disk.device for disk in vm.disks if disk.device]
     for source in disk_sources.domain_devices(spec, vm):

@@ -14,7 +14,7 @@ from kvmha.stack.resources.transition.transition import plain, transition
 
 
 def tie(runner: Runner, ties: Sequence[Constraint]) -> None:
-    """Add or update the constraints ``ties``."""
+    """Add or update the constraints ``ties`` in the CIB, if Pacemaker runs here."""
     if ties and pacemaker.query(runner) is not None:
         desired = of_words(Cib(constraints=tuple(ties)), unmanaged="keep")
         apply.apply(runner, desired, allow="reload")

@@ -1,4 +1,4 @@
-"""Virtual machines in Pacemaker's words: ``vm-<name>``."""
+"""Builds the Pacemaker resource ``vm-<name>`` and the constraints of each VM."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ FAMILIES = ("order-volume-", "colocation-volume-", storage_watch.FAMILY, KEEP, A
 
 
 def properties(spec: ClusterSpec) -> dict[str, str]:
-    """Return the cluster's properties that follow from how VMs move."""
+    """Return the cluster property ``migration-limit``, if the pillar sets a migration limit."""
     limit = spec.libvirt.migration.limit
     return {} if limit is None else {"migration-limit": str(limit)}
 
 
 def default_properties(spec: ClusterSpec) -> dict[str, str]:
-    """Return the limits that apply unless somebody sets others."""
+    """Return kvmha's defaults for the cluster properties that the pillar does not set."""
     limits = {"migration-limit": str(migration_time.DEFAULT_LIMIT)} if spec.moves else {}
     if (minutes := migration_time.shutdown_minutes(spec)) > migration_time.SHUTDOWN_STEPS[0]:
         limits["shutdown-escalation"] = f"{minutes}min"
@@ -41,7 +41,7 @@ def default_properties(spec: ClusterSpec) -> dict[str, str]:
 
 
 def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
-    """Return those limits that the pillar does not set, with all values that kvmha gives them."""
+    """Map each cluster property that is left to kvmha's default to all values kvmha may give it."""
     ours = {
         "migration-limit": (str(migration_time.DEFAULT_LIMIT),),
         "shutdown-escalation": tuple(
@@ -57,15 +57,15 @@ def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
 
 
 def primitive(spec: ClusterSpec, vm: Vm, stickiness: str | None = None) -> Resource:
-    """Return the resource of ``vm``.
+    """Return the VirtualDomain resource of ``vm``.
 
-    The agent's utilization is off: it would write into the CIB at every monitor. A stop that
-    takes too long fences the node, so it has time to power the VM off after the guest's own time.
+    The agent's automatic utilization is off: it would write to the CIB at every monitor. A stop
+    timeout fences the node, so the timeout includes time to power the VM off after its shutdown.
     """
     stopping = vm.stop_timeout + vm.forced_stop_timeout
-    forced = ZERO if _has_own(spec, vm, "stop", stopping) else vm.forced_stop_timeout
+    forced = ZERO if _has_timeout_override(spec, vm, "stop", stopping) else vm.forced_stop_timeout
     leaving = migration_time.to_target(spec, vm)
-    if vm.migrate_to_timeout and _has_own(spec, vm, "migrate_to", leaving):
+    if vm.migrate_to_timeout and _has_timeout_override(spec, vm, "migrate_to", leaving):
         leaving = vm.migrate_to_timeout
     moves = (
         op("migrate_to", duration(leaving), on_fail="block"),
@@ -107,7 +107,7 @@ def primitive(spec: ClusterSpec, vm: Vm, stickiness: str | None = None) -> Resou
 
 
 def constraints(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
-    """Return where and after what the resource of ``vm`` runs."""
+    """Return the order, colocation and location constraints of ``vm``."""
     resource = vm.resource
     constraints = on_filesystems(spec, vm)
     for disk in vm.disks:
@@ -138,13 +138,16 @@ def keep_in_place() -> Constraint:
 
 
 def avoid_sick_hosts() -> Constraint:
-    """Return the rule that bans VMs from a sick host, unless their stickiness keeps them there."""
+    """Return the constraint that keeps VMs from starting on a host marked as unhealthy.
+
+    Running VMs stay there because of their stickiness.
+    """
     rule = Rule(score="-1", conditions=(Condition(attribute=NO_STARTS, operation="defined"),))
     return Constraint(kind="location", id=AVOID_SICK, rsc_pattern=f"^{VM_PREFIX}.*", rules=(rule,))
 
 
 def on_filesystems(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
-    """Return the constraints for the filesystems of the folder, the leases and the disks."""
+    """Return the constraints on the filesystems with the directory, leases and disks of ``vm``."""
     home, leases = spec.filesystem_of(vm), spec.lockspace
     assert home is not None  # _vm has asked for the folder on it
     constraints = after(vm.resource, home.resource, "storage")
@@ -156,24 +159,27 @@ def on_filesystems(spec: ClusterSpec, vm: Vm) -> list[Constraint]:
 
 
 def on_lockspace(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
-    """Return the constraints for leases on another filesystem than the folder of ``vm``."""
+    """Return the constraints for a VM whose virtlockd leases are on another ``filesystem``."""
     return after(vm.resource, filesystem.resource, "lockspace")
 
 
 def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
-    """Return what ties ``vm`` to a filesystem that holds a disk of it, and not its folder."""
+    """Return the constraints for a VM disk on another ``filesystem`` than the VM's directory."""
     return after(vm.resource, filesystem.resource, f"disk-{filesystem.name}")
 
 
-def _has_own(spec: ClusterSpec, vm: Vm, action: str, ours: timedelta) -> bool:
-    """Return True if ``cib`` sets another timeout; the agent then divides that time itself."""
+def _has_timeout_override(spec: ClusterSpec, vm: Vm, action: str, ours: timedelta) -> bool:
+    """Return True if the pillar's ``cib`` overrides the timeout ``ours`` of ``action``.
+
+    The agent then divides that time itself.
+    """
     overrides = (item for item in flatten(spec.cib.resources) if item.id == vm.resource)
     timeouts = (each.timeout for item in overrides for each in item.ops if each.name == action)
     return any(duration_of(str(timeout)) != ours for timeout in timeouts if timeout)
 
 
 def _migration(spec: ClusterSpec) -> dict[str, str]:
-    """Return how the agent moves a VM; speed is in MiB/s, downtime in milliseconds."""
+    """Return the agent's migration parameters; speed is in MiB/s, downtime in milliseconds."""
     migration = spec.libvirt.migration
     params = {
         "migration_transport": migration.transport,
@@ -186,10 +192,10 @@ def _migration(spec: ClusterSpec) -> dict[str, str]:
 
 
 def monitor_params(spec: ClusterSpec, vm: Vm) -> dict[str, str]:
-    """Return the parameters that have VirtualDomain ask the guest of ``vm``.
+    """Return the VirtualDomain parameters that enable the health check of the guest.
 
-    The agent takes paths of programs, without arguments: one is written for each VM. A start
-    and the end of a migration wait until it succeeds (resource-agents, heartbeat/VirtualDomain).
+    The agent takes script paths without arguments, so each VM has its own script. A start and the
+    end of a migration wait until it succeeds (resource-agents, heartbeat/VirtualDomain).
     """
     values = {"monitor_scripts": monitor_path(spec, vm)}
     if vm.monitor and vm.monitor.reboot_timeout is not None:

@@ -41,14 +41,14 @@ def stop(runner: Runner, name: str) -> None:
 
 
 def hold(runner: Runner, name: str) -> None:
-    """Stop the cluster services, and keep them from starting until ``release``."""
+    """Stop corosync and Pacemaker on this node, ``name``, and mask them until ``release``."""
     stop(runner, name)
     runner.run(["systemctl", "mask", *_UNITS])
     runner.run(["sync", "--file-system", services.UNIT_FOLDER])  # somebody may pull the plug next
 
 
 def release(runner: Runner) -> None:
-    """Let the cluster services be started again; systemd reads all units anew."""
+    """Unmask corosync and Pacemaker, and allow backups again; systemd reloads all units."""
     runner.run(["systemctl", "unmask", *_UNITS])
     tasks.admit()
 

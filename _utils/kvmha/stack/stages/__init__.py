@@ -1,1 +1,1 @@
-"""The nodes' rows in the table of a deployment, from which drift is derived too."""
+"""The deployment steps that run on the nodes, which are also used to detect drift."""

@@ -123,7 +123,7 @@ RUNNING_VMS = NodeStep(
 
 
 def with_drift(spec: ClusterSpec) -> list[NodeStep]:
-    """Return the steps that the status compares with the pillar, in the order of the table."""
+    """Return the steps that the status checks for drift from the pillar, in deployment order."""
     return [step for step in (*configured(spec), *RUNNING, RESTART, *vms(spec)) if step.drift]
 
 
@@ -341,7 +341,7 @@ def _filesystem(filesystem: Filesystem, volumes: list[str]) -> NodeStep:
 
 
 def vms(spec: ClusterSpec) -> Iterator[NodeStep]:
-    """Yield the steps that create and remove VMs. No step needs a VM's, so none waits for it."""
+    """Yield the steps that create and remove VMs. No other step depends on a single VM's step."""
     # Always listed: the master and the nodes need the same steps, and only nodes resolve ``auto``.
     leases = "The virtlockd lockspace exists"
     yield _on_storage(

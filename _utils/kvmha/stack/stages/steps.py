@@ -1,4 +1,4 @@
-"""The rows of a deployment's table that run on the nodes. See ADR 50."""
+"""The types that describe a deployment's steps on the nodes. See ADR 50."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class Kind(Enum):
-    """The kinds of steps that the planner or other rows refer to."""
+    """The kinds of deployment steps that the planner or other steps refer to."""
 
     OTHER = auto()
     LIBVIRT = auto()  # libvirt's settings
@@ -32,7 +32,7 @@ class Kind(Enum):
 
 
 class Cause(Enum):
-    """Findings in a plan that make other rows due."""
+    """Findings in a plan that trigger further deployment steps."""
 
     RUNNING_VM = auto()  # the files of a running VM change
     STOPPED_VM = auto()  # those of a new or stopped VM change
@@ -44,19 +44,19 @@ Trigger = Kind | Cause | str  # a string is the name of a stage that has changes
 
 @immutable
 class NodeStep:
-    """A step on the nodes, with the ID ``id``. ``handler`` plans and applies it.
+    """A deployment step on the nodes, with the ID ``id``. ``handler`` plans and applies it.
 
-    An SLS shows it as the Salt state ``state`` with ``arguments``, which uses the same handler.
-    A step without a handler has no plan. ``allow`` is the disruption that it permits by itself.
-    It runs only after the steps in ``needs`` have succeeded.
+    An SLS renders it as the Salt state ``state`` with ``arguments``, which uses the same handler. A
+    step without a handler has no plan. ``allow`` is the disruption that needs no permission. The
+    step runs only after the steps in ``needs`` have succeeded.
 
-    ``is_once``: only the leader runs it. ``disks`` must be present before it can be planned.
+    ``is_once``: only the leader node runs it. ``disks`` must be present before it can be planned.
     ``reads_storage``: planning it may block on a shared filesystem. ``is_partial``: the plan of
-    another step includes its changes. ``drift`` is its name in the status, which compares a step
-    that ``is_slow`` only on request.
+    another step includes its changes. ``drift`` is its name in the status's drift check, which
+    includes an ``is_slow`` step only on request.
 
-    A step is due on the nodes where its plan has changes, and on all nodes if the plan has a
-    trigger in ``due_with``. If it ``affects_all``, its changes make every step due.
+    A step runs on the nodes where its plan has changes, and on all nodes if the deployment's plan
+    has a trigger in ``due_with``. With ``affects_all``, its changes make every step run.
     """
 
     id: str
@@ -84,7 +84,7 @@ class NodeSls:
     A highstate has no health checks, so there it waits for ``needs``: names of other SLS files,
     or IDs of steps. An SLS that the cluster does not use can still be applied by itself.
 
-    A row ``is_foreseen`` if no earlier step can give it work that its plan does not show.
+    ``is_foreseen``: no earlier step can add work to it, so it can be skipped if its plan is empty.
     """
 
     id: str
@@ -97,12 +97,12 @@ class NodeSls:
 
     @property
     def sls(self) -> str:
-        """Its name for Salt."""
+        """The full SLS name, as passed to ``state.apply``."""
         return f"kvmha.node.{self.name}"
 
     @property
     def is_once(self) -> bool:
-        """Whether only the leader applies it."""
+        """Whether only the leader node applies this SLS."""
         return all(step.is_once for step in self.steps)
 
 

@@ -15,7 +15,7 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load
 from kvmha.stack.resources import apply as resources
 from kvmha.stack.resources import desired as resources_desired
-from kvmha.stack.resources.agent_types import Typed
+from kvmha.stack.resources.agent_types import ParameterChecker
 from tests.support.real.simulated import Simulated
 
 NODES = ("ha-host1", "ha-host2", "ha-host3")
@@ -123,7 +123,7 @@ def test_parameters_of_a_fence_agent_are_checked_against_its_metadata(example, c
     spec = load(changed(example("lab"), {"fencing.devices": [board]}))
     path = tmp_path / "cib.xml"
     path.write_text(cib.EMPTY)
-    types = Typed(Catalogue(Runner(), tmp_path / "cache"))
+    types = ParameterChecker(Catalogue(Runner(), tmp_path / "cache"))
     desired = resources_desired.build(spec, "external/sbd", "fencing", types=types)
     with pytest.raises(InvalidInput) as caught:
         resources.plan(Runner(), desired, str(path))

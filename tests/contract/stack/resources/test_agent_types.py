@@ -10,7 +10,7 @@ from kvmha.stack.pacemaker.agents import Catalogue
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pillar import load, load_part
 from kvmha.stack.resources import apply, desired
-from kvmha.stack.resources.agent_types import Typed
+from kvmha.stack.resources.agent_types import ParameterChecker
 
 MOUNT = {"device": "/dev/disk/by-id/san", "directory": "/srv/a", "fstype": "ocfs2"}
 
@@ -24,7 +24,9 @@ def plan(tmp_path):
     def call(words, runner=None, act=apply.plan, **document):
         runner = runner or Runner()
         part = load_part({"cib": words, **document})
-        types = Typed(Catalogue(runner, tmp_path / "cache"), refuse=part.agents == "refuse")
+        types = ParameterChecker(
+            Catalogue(runner, tmp_path / "cache"), refuse=part.agents == "refuse"
+        )
         return act(runner, desired.of_words(part.cib, types=types), cib_file=str(path))
 
     return call
@@ -104,7 +106,7 @@ def test_an_agent_is_asked_once_and_a_second_run_asks_none(plan):
 def test_parameters_of_a_vm_are_held_against_the_metadata_of_its_agent(example, changed, tmp_path):
     changes = {"vms[0].params": {"migration_downtim": 500, "migration_speed": "fast"}}
     spec = load(changed(example("lab"), changes))
-    types = Typed(Catalogue(Runner(), tmp_path / "cache"))
+    types = ParameterChecker(Catalogue(Runner(), tmp_path / "cache"))
     path = tmp_path / "cib.xml"
     path.write_text(cib.EMPTY)
     with pytest.raises(InvalidInput) as caught:

@@ -27,8 +27,8 @@ admin_epoch="0">
 """
 
 
-# Mark a pair whose value only the cluster knows, and one whose value the pillar calls a secret,
-# whatever its name; they never leave this program.
+# Internal nvpair attributes, never sent to Pacemaker. KEPT: only the cluster knows the value.
+# SECRET: the pillar declares the value a secret, whatever its name.
 KEPT = "kvmha-kept"
 SECRET = "kvmha-secret"
 
@@ -36,15 +36,15 @@ KEEP = "location-keep-vms"  # keeps a VM on its host after a failed migration
 LEASE_TIES = ("order-leases-", "colocation-leases-")  # exist while the disk leases move
 SBD_BRIDGE = "kvmha-sbd-bridge"  # a property: the disks that fence while the SBD disks change
 AVOID_SICK = "location-avoid-sick-hosts"
-UPLINK = "location-uplink-"  # begins the ids of the rules that draw VMs to hosts with their uplinks
+UPLINK = "location-uplink-"  # id prefix of the rules that prefer hosts with a working uplink
 
 
 @immutable
 class Former:
-    """A value that we set under other circumstances: taken out where it still is ours.
+    """An obsolete CIB setting, which is removed if it still has the value that kvmha gave it.
 
-    ``owner`` is the id of a resource or the name of a section (``crm_config``), ``tag`` the
-    kind of set that holds it. Without ``value``, every value is ours.
+    ``owner`` is a resource id or a section name (``crm_config``), ``tag`` the XML tag of the set
+    that holds the setting. Without ``value``, it is removed whatever its value.
     """
 
     owner: str
@@ -55,9 +55,9 @@ class Former:
 
 @immutable
 class ByMemory:
-    """The ``needs`` in MiB and the ``stickiness`` of VMs, by resource.
+    """The memory ``needs`` (MiB) and ``stickiness`` of each VM resource, for placement by memory.
 
-    They apply if the hosts have recorded their memory in the CIB, or if that ``is_chosen``.
+    They apply if the hosts have recorded their memory in the CIB, or if ``is_chosen`` is set.
     """
 
     needs: Mapping[str, int]
@@ -69,18 +69,19 @@ class ByMemory:
 class DesiredCib:
     """The desired content of the CIB.
 
-    ``tree`` is a ``configuration`` element in which ids that can be derived are left out; a
-    constraint whose id begins with one of ``families`` and that is not in it is taken out.
-    ``unmanaged`` is the policy for all other objects: ``keep``, ``report`` or ``remove``.
-    ``types`` compares the values of agents' parameters. ``gone`` are ids of resources to take out,
-    with the constraints of these alone; those in ``aside`` are left to another step. Only with
-    ``shorten_wait`` may the cluster wait less for watchdogs than it does (see ``watchdog_wait``).
-    ``secrets`` are values that are shown nowhere, whatever has them. ``owners`` names the VM of
-    each resource that is there for one VM alone. ``initial`` are parameters, each with its resource
-    before it, that only a new resource gets: an existing one keeps its own.
-    So it does with those in ``bridged``, while the CIB has the property SBD_BRIDGE.
-    ``defaults`` are properties, each with the values that kvmha gives it: any other value stays.
-    ``leavers`` says of each VM whether it gets a default threshold: see ``thresholds``.
+    ``tree``: the ``configuration`` element, without the ids that can be derived.
+    ``families``: id prefixes; a constraint with such an id is removed unless it is in ``tree``.
+    ``unmanaged``: the policy for all other objects: ``keep``, ``report`` or ``remove``.
+    ``types``: compares the values of agents' parameters.
+    ``gone``: ids of resources to remove, with the constraints that refer only to them.
+    ``aside``: ids of resources that another step removes.
+    ``shorten_wait``: permits lowering ``stonith-watchdog-timeout`` (see ``watchdog_wait``).
+    ``secrets``: values that are never shown, wherever they occur.
+    ``owners``: the VM of each resource that serves only one VM.
+    ``initial``: (resource, parameter) pairs that are set only when the resource is created.
+    ``bridged``: such pairs that keep their value while the CIB has the property SBD_BRIDGE.
+    ``defaults``: cluster properties, each with the values that kvmha uses; other values are kept.
+    ``leavers``: whether each VM gets a default ``migration-threshold`` (see ``thresholds``).
     """
 
     tree: Any
@@ -101,7 +102,7 @@ class DesiredCib:
 
 
 def anything_started(text: str) -> bool:
-    """Tell whether the CIB's status remembers that a resource was started or found running."""
+    """Return True if the CIB's status section shows that any resource was started or running."""
     active = ("start", "monitor", "promote", "migrate_from")
     return any(
         (op.get("operation") in active and op.get("rc-code") in ("0", "8"))
@@ -111,7 +112,7 @@ def anything_started(text: str) -> bool:
 
 
 def parse(text: str | bytes, name: str = "the CIB") -> Any:
-    """Return the root element of the CIB in ``text``; raise KvmhaError when it is none."""
+    """Parse the CIB in ``text`` and return its root; raise KvmhaError if it is not a CIB."""
     root = xml_text.parse(text, name)
     if root.getroottree().docinfo.doctype:
         raise KvmhaError(
@@ -126,5 +127,5 @@ def parse(text: str | bytes, name: str = "the CIB") -> Any:
 
 @functools.lru_cache(maxsize=2)  # the trees are large
 def view(text: str) -> Any:
-    """Return ``parse(text)`` for a caller that does not modify it."""
+    """Return the parsed CIB from a cache. The caller must not modify it."""
     return parse(text)

@@ -1,8 +1,8 @@
-"""Bringing a CIB to what is wanted: one tree laid over another, everything else kept untouched.
+"""Merges the desired configuration into an existing CIB, and leaves everything else untouched.
 
-What the pillar describes is ours: an object by its id, a part of it by what makes it that part, a
-value by its name. Everything beside that is left, told or removed (``unmanaged``), at any depth;
-see ``cib_unmanaged``. What Pacemaker and operators write themselves is never touched.
+kvmha manages the elements that the pillar describes. Objects are matched by id, their children by
+their identifying attributes, and values by name. Other elements, at any depth, are kept, reported
+or removed: see ``unmanaged``. Values that Pacemaker and operators write are never touched.
 """
 
 from __future__ import annotations
@@ -41,10 +41,11 @@ from kvmha.stack.pacemaker.options import CLUSTERS_OWN
 
 @immutable
 class MergeResult:
-    """A CIB with what is wanted in it, and how it came to that.
+    """The merged CIB text, with the changes that were made and notes.
 
-    ``kept`` are the addresses of what the pillar does not name and ``unmanaged: remove`` would
-    delete; a constraint of nothing but such resources goes with them, and is left out.
+    ``kept`` has the addresses of the objects that are not in the pillar, which
+    ``unmanaged: remove`` would delete. It omits constraints that refer only to such resources, and
+    go with them.
     """
 
     text: str
@@ -54,17 +55,17 @@ class MergeResult:
 
 
 def edit(text: str, desired: DesiredCib) -> tuple[str, tuple[Change, ...], tuple[str, ...]]:
-    """Return text, changes and notes of what ``merge`` returns."""
+    """Merge ``desired`` into the CIB ``text``; return the new text, the changes and the notes."""
     result = merge(text, desired)
     return result.text, result.changes, result.notes
 
 
 @cached_query
 def merge(text: str, desired: DesiredCib) -> MergeResult:
-    """Return the CIB in ``text`` with ``desired`` in it, what that changed, and notes.
+    """Merge ``desired`` into the CIB ``text``; return the new text with the changes and notes.
 
-    Raises InvalidInput when an id of ours belongs to something else there; and KvmhaError
-    when ``text`` is no CIB.
+    Raises InvalidInput if another object already has a desired id, and KvmhaError if ``text`` is
+    not a CIB.
     """
     root = parse(text)
     merger = _Merger(root, desired)
@@ -79,9 +80,10 @@ def merge(text: str, desired: DesiredCib) -> MergeResult:
 
 
 def _without_secrets(secrets: frozenset[str], changes: list[Change]) -> Iterator[Change]:
-    """Yield ``changes`` without secrets that stood in the CIB where the pillar names none.
+    """Yield ``changes`` with ``secrets`` masked in their old values.
 
-    What is new is of the asker's own words, and says by itself which of its values are secrets.
+    The CIB may hold a secret where the pillar declares none. New values come from the caller's own
+    data, which marks its secrets.
     """
     for change in changes:
         old = change.old and without_values(change.old, secrets)
@@ -97,7 +99,7 @@ class _Merger(Removal):
         super().__init__(root, desired, tree)
 
     def run(self) -> None:
-        """Do all of it."""
+        """Merge each desired section into the CIB, then remove obsolete elements."""
         self.keep_initial()
         self.keep_properties()
         empty = not any(len(section) for section in self.configuration)
@@ -115,7 +117,7 @@ class _Merger(Removal):
         self.clear()
 
     def arrange_sections(self) -> None:
-        """Give a configuration that had nothing in it the sections in the order wanted."""
+        """Sort the sections of an initially empty configuration into the desired order."""
         order = [section.tag for section in self.tree]
         if all(section.tag in order for section in self.configuration):
             for section in sorted(self.configuration, key=lambda section: order.index(section.tag)):
@@ -125,7 +127,7 @@ class _Merger(Removal):
     # -- objects and their parts -----------------------------------------------------------------
 
     def merge_children(self, current: Any, desired: Any) -> None:
-        """Bring what is below ``current`` to what is below ``desired``."""
+        """Merge the children of the element ``desired`` into the element ``current``."""
         if any(child.tag in REFERENCES for child in desired):
             self.merge_references(current, desired)
         nvsets = [child for child in desired if child.tag in SETS and is_plain(child)]
@@ -144,7 +146,7 @@ class _Merger(Removal):
             self.order_members(current, desired)
 
     def merge_child(self, parent: Any, desired: Any, current: Any) -> None:
-        """Bring one child to what is wanted, or create it."""
+        """Update ``current`` to match ``desired``, or create it under ``parent`` if it is None."""
         if desired.tag in RESOURCES and not self.is_free(parent, desired, current):
             return
         if current is None:
@@ -156,13 +158,13 @@ class _Merger(Removal):
         self.update(current, desired)
 
     def is_free(self, parent: Any, desired: Any, current: Any) -> bool:
-        """Note a problem when a resource's id or its place belong to somebody else."""
+        """Return False, and record a problem, if the resource's id or position is taken."""
         known = len(self.problems)
         taken = self.ids.get(desired.get("id"))
         place = f"cib:{desired.tag}/{desired.get('id')}"
         if current is None and taken is not None:
             self.id_taken(desired, taken)
-        elif current is not None and self.is_strangers(holder := current.getparent(), parent):
+        elif current is not None and self.is_foreign_parent(holder := current.getparent(), parent):
             where = f"{holder.tag} {holder.get('id')}"
             self.problem(
                 place,
@@ -174,14 +176,14 @@ class _Merger(Removal):
             self.check_vacant(desired, current)
         return len(self.problems) == known
 
-    def is_strangers(self, holder: Any, parent: Any) -> bool:
-        """Tell whether a resource cannot be taken out of ``holder``, since that is not ours."""
+    def is_foreign_parent(self, holder: Any, parent: Any) -> bool:
+        """Return True if ``holder`` is a foreign group or clone, whose members must not move."""
         if holder is parent or holder.tag == "resources":
             return False
         return self.in_tree(holder.get("id")) is None
 
     def check_vacant(self, desired: Any, current: Any) -> None:
-        """Note a problem when a clone of ours holds something else."""
+        """Record a problem if the existing clone contains another resource than desired."""
         old = next((child for child in current if child.tag in RESOURCES), None)
         new = next((child for child in desired if child.tag in RESOURCES), None)
         if old is not None and new is not None and old.get("id") != new.get("id"):
@@ -226,7 +228,7 @@ class _Merger(Removal):
                 self.merge_child(new, resource, current)
 
     def check_free(self, new: Any) -> None:
-        """Note a problem for each id said in ``new`` that something else has."""
+        """Record a problem for each id in ``new`` that the CIB already uses."""
         for element in new.iter():
             if has_id(element) and element.get("id") in self.ids:
                 self.id_taken(element, self.ids[element.get("id")])
@@ -237,7 +239,7 @@ class _Merger(Removal):
         self.problem(place, message, "rename the existing element", "CIB_ID_TAKEN")
 
     def creations(self, new: Any) -> Iterator[Any]:
-        """Yield what is told as a creation of its own: each resource, else the whole."""
+        """Yield ``new`` and each resource nested in it; the plan lists each as created."""
         yield new
         if new.tag in RESOURCES:
             for child in new:
@@ -256,11 +258,11 @@ class _Merger(Removal):
                 )
 
     def update(self, current: Any, desired: Any) -> None:
-        """Bring an element and all below it to what is wanted."""
+        """Update the element ``current`` and its descendants to match ``desired``."""
         self.claims[current] = desired
         is_leaf = not len(desired) and not len(current)
         if is_leaf and desired.items() in (items := current.items(), items[1:]):
-            return  # as most are, of which there may be thousands
+            return  # shortcut: most elements are unchanged, and there may be thousands
         for old_name in superseded(current, desired):
             self.replace_form(current, old_name)
         named = ("id", "name", "value", KEPT, SECRET) if current.tag == "nvpair" else ("id",)
@@ -279,7 +281,7 @@ class _Merger(Removal):
             self.merge_children(current, desired)
 
     def merge_references(self, current: Any, desired: Any) -> None:
-        """Make a list of references what it should be: its order means something."""
+        """Replace the references in ``current`` unless they match ``desired``, also in order."""
         for tag in REFERENCES:
             new_ids = [reference.get("id") for reference in desired.iterfind(tag)]
             old_ids = [reference.get("id") for reference in current.iterfind(tag)]
@@ -294,7 +296,7 @@ class _Merger(Removal):
                 self.claims |= {reference: reference for reference in current.iterfind(tag)}
 
     def order_members(self, current: Any, desired: Any) -> None:
-        """Put a group's members into the order wanted; what is not ours keeps its place."""
+        """Sort a group's members into the desired order; unmanaged members keep their place."""
         members = [child.get("id") for child in desired if child.tag in RESOURCES]
         places = {identity: place for place, identity in enumerate(members)}
         slots = {slot: child for slot, child in enumerate(current) if child.get("id") in places}
@@ -313,14 +315,14 @@ class _Merger(Removal):
     # -- name-value pairs ------------------------------------------------------------------------
 
     def merge_values(self, current: Any, desired: Any, taken: set[Any]) -> None:
-        """Bring values to what is wanted in whichever plain set of ``current`` they are."""
+        """Update each desired nvpair in whichever plain set of ``current`` has it, or add it."""
         sets = plain_sets(current, desired.tag, taken)
         self.claims |= dict.fromkeys(sets, desired)
         named = pairs_by_name(sets)
         missing = []
         for pair in desired:
             if current.tag == "master" and pair.get("name") == "promotable":
-                continue  # what a master is in other words
+                continue  # a <master> is promotable by definition
             matches = named.get((desired.tag, name_key(desired.tag, pair.get("name"))), [])
             for match in matches:
                 self.update(match, pair)
@@ -342,7 +344,7 @@ class _Merger(Removal):
             self.create(target, pair)
 
     def merge_pair(self, current: Any, desired: Any) -> None:
-        """Bring one pair to its name and value, unless those are the cluster's own to write."""
+        """Update the name and value of an nvpair, unless Pacemaker itself maintains it."""
         old, value = current.get("value"), desired.get("value")
         tag = current.getparent().tag
         if current.get("name") in CLUSTERS_OWN and tag == "cluster_property_set":
@@ -368,7 +370,7 @@ class _Merger(Removal):
         self.updated(address(current), *shown)
 
     def identify(self, current: Any, desired: Any) -> None:
-        """Give a pair that is known by its name the id that the pillar says."""
+        """Give an nvpair that was matched by name the id from the pillar."""
         old, new = current.get("id"), desired.get("id")
         if new in self.ids:
             self.id_taken(desired, self.ids[new])
@@ -379,9 +381,9 @@ class _Merger(Removal):
         self.ids[new] = current
 
     def rename(self, current: Any, name: str, desired: Any) -> None:
-        """Give a pair that is known by its id another name, and its value.
+        """Give an nvpair that was matched by id a new name, and the desired value.
 
-        A value that stays is not shown: by the new name nobody could tell whether it is a secret.
+        An unchanged value is not shown, since the new name may not reveal that it is a secret.
         """
         old = shown_pair(current, current.get("name") or "", current.get("value"))
         self.changes.append(Change(Action.DELETE, address(current), old))
@@ -392,7 +394,7 @@ class _Merger(Removal):
         self.created(address(current), shown_pair(teller, name, value) or "value unchanged")
 
     def replace_form(self, current: Any, name: str) -> None:
-        """Remove an attribute, or elements, that the pillar says in another form."""
+        """Remove the attribute or children ``name``, which the pillar expresses in another form."""
         if current.get(name) is not None:
             self.delete_attribute(current, name)
         for child in current.findall(name):

@@ -1,7 +1,8 @@
 """CIB edits that change the agent or the parameters of VMs and mounts without a restart.
 
 Pacemaker restarts a resource whose definition changes, unless it is unmanaged until it has been
-probed with the new one. The holds that keep resources unmanaged expire by themselves.
+probed with the new one. A *switch* is such a change. A *hold* is the set of meta attributes that
+keeps a resource unmanaged meanwhile; it expires by itself.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from kvmha.stack.pacemaker.cib.marks import HOLD
 from kvmha.stack.resources.agents.virtual_domain import LIVE_PARAMS
 
 OURS, STOCK = "kvmha", ("heartbeat", "pacemaker")
-PREFIX = "kvmha-switch-"  # of the ids of all that is in the CIB only during a switch
+PREFIX = "kvmha-switch-"  # of the ids of a switch's temporary CIB objects
 _CHECK = f"{PREFIX}check-"
 # The agents that wrap a stock agent of the same name, and the gain of each.
 _GAINS = {
@@ -39,9 +40,10 @@ _NOT_RUNNING, _NOT_INSTALLED = "7", "5"
 
 @immutable
 class Edited:
-    """A CIB with the desired changes; ``simulated`` is the version that predicts disruptions.
+    """A CIB with the desired changes; ``simulated`` is the variant for predicting disruptions.
 
-    The resources in ``switched`` must get their part of it by a switch, not by a plain patch.
+    The resources in ``switched`` must be changed while unmanaged, since a plain patch restarts
+    them.
     """
 
     text: str
@@ -52,7 +54,10 @@ class Edited:
 
 
 def edit(text: str, desired: DesiredCib) -> Edited:
-    """Merge ``desired`` into the CIB ``text``, allowing for a switch that is due or unfinished."""
+    """Merge ``desired`` into the CIB ``text``, and find the resources to change without a restart.
+
+    An interrupted change of that kind is planned to be finished.
+    """
     ours, unfinished, base = _wrapped(desired.tree, OURS), [], text
     if ours and PREFIX in text and leftovers(root := parse(text)):
         unfinished = root.xpath("//primitive[*/nvpair[@name=$name]]/@id", name=_SWITCHED)
@@ -66,9 +71,9 @@ def edit(text: str, desired: DesiredCib) -> Edited:
         return Edited(new, new, changes, notes)
     simulated = parse(new)
     before, after = _primitives(view(base)), _primitives(simulated)
-    due = [name for name in ours if name in before and _is_live(before[name], after[name])]
+    due = [name for name in ours if name in before and _can_change_live(before[name], after[name])]
     for name in due:
-        _define(after[name], before[name])
+        _copy_definition(after[name], before[name])
     for name in unfinished:  # its history may be that of another definition
         after[name].append(_values("meta_attributes", f"{HOLD}{name}", {"is-managed": "false"}))
     if gains := "; ".join(_GAINS[kind] for kind in _stock_types(before[name] for name in due)):
@@ -81,7 +86,7 @@ def edit(text: str, desired: DesiredCib) -> Edited:
     return Edited(new, xml_text.text_of(simulated) if switched else new, changes, notes, switched)
 
 
-def _is_live(old: Any, new: Any) -> bool:
+def _can_change_live(old: Any, new: Any) -> bool:
     """Return True if the definitions differ, but in nothing that a running VM depends on."""
 
     def params(primitive: Any) -> set[tuple[str, str]]:
@@ -93,7 +98,7 @@ def _is_live(old: Any, new: Any) -> bool:
     return bool(differs) and changed <= set(LIVE_PARAMS) and old.get("type") == new.get("type")
 
 
-def _define(primitive: Any, model: Any) -> None:
+def _copy_definition(primitive: Any, model: Any) -> None:
     """Give ``primitive`` the agent and the parameters of ``model``."""
     primitive.set("provider", model.get("provider"))
     others = [child for child in primitive if child.tag != "instance_attributes"]
@@ -101,20 +106,20 @@ def _define(primitive: Any, model: Any) -> None:
 
 
 def leftovers(root: Any) -> list[Any]:
-    """Return the temporary objects that a switch has left in the CIB."""
+    """Return the temporary CIB objects of a change without restart: holds and dummy resources."""
     path = "configuration/resources//*[self::primitive or self::meta_attributes]"
     found = root.xpath(f"{path}[starts-with(@id, $prefix)]", prefix=PREFIX)
     return [element for element in found if element.getparent() not in found]
 
 
 def clear(root: Any) -> None:
-    """Remove the ``leftovers``."""
+    """Remove the temporary holds and dummy resources from the CIB ``root``."""
     for element in leftovers(root):
         element.getparent().remove(element)
 
 
 def add_check(root: Any, kind: str, now: float) -> None:
-    """Add a resource that never starts: its probes show which nodes have the agent ``kind``."""
+    """Add a stopped dummy resource, whose probes show which nodes have the agent ``kind``."""
     name = f"{_CHECK}{kind}-{now:.0f}"
     mount = {"device": f"/dev/{name}", "directory": f"/{name}"}
     params = mount if kind == "Filesystem" else {"config": f"/{name}.xml"}
@@ -135,7 +140,10 @@ def remove_checks(root: Any) -> None:
 
 
 def has_agent(root: Any, kind: str, now: float) -> dict[str, bool | None]:
-    """Return the answer of each member to ``add_check``; None where it has not come yet."""
+    """Return whether each member has the agent ``kind``; None if its probe is still pending.
+
+    ``now`` identifies the dummy resource from ``add_check``.
+    """
     path = "lrm//lrm_resource[@id=$id]/lrm_rsc_op[@op-status != '-1']/@rc-code"
     answers = {
         node.get("uname"): set(node.xpath(path, id=f"{_CHECK}{kind}-{now:.0f}"))
@@ -152,7 +160,7 @@ def not_installed(root: Any, node: str) -> list[str]:
 
 
 def new_agents(root: Any, edited: Edited) -> list[str]:
-    """Return the agents of kvmha that the switch gives to a resource for the first time."""
+    """Return the agent types for which ``edited`` replaces the stock agent with kvmha's."""
     return _stock_types(item for name, item in _primitives(root).items() if name in edited.switched)
 
 
@@ -162,18 +170,19 @@ def _stock_types(primitives: Iterable[Any]) -> list[str]:
 
 
 def begin(root: Any, edited: Edited, until: float) -> None:
-    """Give the switched resources their new definitions, and hold all resources ``until`` then.
+    """Redefine the switched resources in ``root``, and unmanage resources up to the time ``until``.
 
-    All are held: while a VM is probed, Pacemaker would move or stop its dependents. Maintenance
-    mode cancels the monitor of a switched one. Pacemaker would otherwise replace it, may lose the
-    result of the new one, and then restarts the VM for that timeout.
+    All but fence devices are unmanaged: while a VM is probed, Pacemaker would move or stop its
+    dependents. Maintenance mode cancels the monitor of a switched resource. Pacemaker would
+    otherwise replace the monitor, may lose the new one's result, and then restarts the VM for that
+    timeout.
     """
     clear(root)
     models, end = _primitives(parse(edited.text)), utc(until, "%Y-%m-%d %H:%M:%SZ")
     for identity, primitive in _primitives(root).items():
         values, name = {"is-managed": "false"}, f"{HOLD}{identity}"
         if identity in edited.switched:
-            _define(primitive, models[identity])
+            _copy_definition(primitive, models[identity])
             values |= {_SWITCHED: "true", "maintenance": "true"}
         if primitive.get("class") != "stonith":
             hold = _values("meta_attributes", name, values)
@@ -184,7 +193,7 @@ def begin(root: Any, edited: Edited, until: float) -> None:
 
 
 def history(root: Any, resource: str) -> str:
-    """Return an XPath that matches as long as the present history of ``resource`` is in the CIB."""
+    """Return an XPath that matches until the current operation history of ``resource`` is gone."""
     operations = f"{_MEMBERS}//lrm_resource[@id='{resource}']/lrm_rsc_op"
     keys = " ".join(root.xpath(f"{operations}/@transition-key"))
     return f"{operations}[contains('{keys}', @transition-key)]"

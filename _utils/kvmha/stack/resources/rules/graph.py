@@ -17,7 +17,7 @@ def components(graph: Graph[Node]) -> list[list[Node]]:
     """
     number: dict[Node, int] = {}
     low: dict[Node, int] = {}
-    waiting: dict[Node, None] = {}  # a stack that knows what is on it
+    waiting: dict[Node, None] = {}  # a stack with a fast membership test
     groups: list[list[Node]] = []
     for root in graph:
         if root in number:
@@ -41,10 +41,10 @@ def components(graph: Graph[Node]) -> list[list[Node]]:
 
 
 def shortest_circle(graph: Graph[Node], within: Iterable[Node]) -> list[Node]:
-    """Return a shortest path from a node of ``within``, a component, back to itself.
+    """Return a shortest cycle through the first node of the component ``within``.
 
-    The node is listed at both ends. Only the first node is searched: any cycle will do, and
-    the shortest through one node is short enough to be read.
+    That node is listed at both ends. Other nodes are not tried: any cycle will do, and this one is
+    short enough to read.
     """
     inside = set(within)
     start = min(inside, key=str)

@@ -1,7 +1,7 @@
-"""Rules for colocations that cannot be met: Pacemaker stops a resource, or breaks one of them.
+"""Validation rules for unsatisfiable colocations, which Pacemaker breaks or stops resources for.
 
-A colocation of INFINITY means that the nodes of one resource are among those of another. So
-do groups: each member is where the one before it is. All rules here follow from that.
+A colocation of INFINITY means that one resource runs only on nodes where the other runs. Groups do
+the same: each member runs with the one before it. All rules here follow from that.
 """
 
 from __future__ import annotations
@@ -28,19 +28,19 @@ _NEEDS = (
 
 @dataclass
 class Together:
-    """Who has to be where who else is, and who must never be where who else is."""
+    """The graph of mandatory colocations (``after``), and the anti-colocations (``apart``)."""
 
     after: dict[str, set[str]] = field(default_factory=dict)
     apart: list[tuple[str, str, str]] = field(default_factory=list)  # two resources, a place
 
     def add(self, follower: str, leader: str) -> None:
-        """Want ``follower`` where ``leader`` is."""
+        """Record that ``follower`` must run on the same node as ``leader``."""
         self.after.setdefault(follower, set()).add(leader)
         self.after.setdefault(leader, set())
 
     @functools.cached_property
     def order(self) -> list[list[str]]:
-        """Resources that are all in one place, each after those that it follows."""
+        """The sets of mutually colocated resources, each listed after the sets it follows."""
         return components(self.after)
 
     @functools.cached_property
@@ -50,7 +50,7 @@ class Together:
 
     @functools.cached_property
     def followers(self) -> list[int]:
-        """For each of ``order``, a bit for everyone who has to be where it is, itself included."""
+        """For each set in ``order``, a bitmask of the sets that must run with it, and itself."""
         masks = [1 << index for index in range(len(self.order))]
         for index in reversed(range(len(self.order))):
             for name in self.order[index]:
@@ -161,13 +161,13 @@ def _pairs(constraint: Constraint) -> Iterator[tuple[str, str, int | None]]:
 
 
 def _ends(objects: Objects) -> tuple[dict[str, str], dict[str, str]]:
-    """Return for each group and clone the member that represents it: its first, its last.
+    """Return the first and the last primitive of each group and clone.
 
-    A group follows where its first member does; who follows it is where its last member is.
+    A group follows another resource by its first member, and is followed by its last member.
     """
     first: dict[str, str] = {}
     last: dict[str, str] = {}
-    for placed in reversed(objects.all):  # members before what holds them
+    for placed in reversed(objects.all):  # members before their group or clone
         resource = placed.resource
         if resource.kind in ("group", "clone", "master") and resource.members:
             begin, end = resource.members[0].id, resource.members[-1].id
@@ -177,7 +177,7 @@ def _ends(objects: Objects) -> tuple[dict[str, str], dict[str, str]]:
 
 
 def _bans(objects: Objects, bits: dict[str, int]) -> tuple[dict[str, int], dict[str, str]]:
-    """Return a bit for each node that a resource is banned from, and the place of one such ban."""
+    """Return a bitmask of banned nodes for each resource, and the pillar key of one such ban."""
     first, _ = _ends(objects)
     certain = objects.resources.keys() - objects.clone_around.keys()
     bans: dict[str, int] = {}

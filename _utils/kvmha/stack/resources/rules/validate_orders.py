@@ -49,7 +49,7 @@ def orders_have_an_end(objects: Objects) -> Iterator[Problem]:
         if len(circle) == 1 and circle[0] not in orders.after[circle[0]]:
             continue
         steps, place = _describe_circle(orders, shortest_circle(orders.after, circle)[:-1])
-        if not steps:  # resources that hold themselves: their ids are told elsewhere
+        if not steps:  # self-containing resources: another rule reports their ids
             continue
         rest = f", and {len(steps) - _SHOWN} more" if len(steps) > _SHOWN else ""
         message = f"forms a cycle: {', '.join(steps[:_SHOWN])}{rest}"
@@ -93,7 +93,7 @@ def _orders(objects: Objects) -> _Orders:
 def _add_sets(orders: _Orders, place: str, constraint: Constraint, holders: set[str]) -> None:
     """Add the edges of resource sets: members in order, and each set after the one before.
 
-    Of a set that waits for any one of its members nothing is certain.
+    A set with ``require-all=false`` is skipped, since it guarantees no order.
     """
     before: Step | None = None
     for index, resource_set in enumerate(constraint.sets):
@@ -126,7 +126,7 @@ def _is_certain(constraint: Constraint, resource_set: ResourceSet) -> bool:
 
 
 def _has_direction(constraint: Constraint, resource_set: ResourceSet | None) -> bool:
-    """Tell whether one comes before the other: kind Serialize only wants one at a time."""
+    """Return True if the constraint imposes an order; kind Serialize only prevents overlap."""
     kind = (resource_set.kind if resource_set else None) or constraint.order_kind or "Mandatory"
     return kind.lower() in ("mandatory", "optional")
 
@@ -140,7 +140,7 @@ def _end(name: str, holders: set[str], action: str = "start") -> Step:
 
 
 def _describe_circle(orders: _Orders, circle: list[Step]) -> tuple[list[str], str]:
-    """Describe each edge of a cycle except those between sets, and return a place."""
+    """Describe each edge of a cycle except those between sets; also return a pillar key."""
     start = next(index for index, step in enumerate(circle) if step[1] != "set")
     circle = [*circle[start:], *circle[:start]]
     sentences: list[str] = []

@@ -1,4 +1,4 @@
-"""The resources that users notice, VMs and addresses, and how long their restart takes."""
+"""Describes the outages of user-visible resources: VMs and virtual IP addresses."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ _MACHINE, _ADDRESSES = "VirtualDomain", ("IPaddr", "IPaddr2", "IPv6addr")
 
 @immutable
 class Service:
-    """A VM or a virtual IP address, by its ``name`` for people.
+    """A VM or a virtual IP address, with its display ``name``.
 
-    ``stop_timeout`` and ``last_start``, how long that took, are seconds; 0 where unknown. A VM
-    that ``is_forced`` gets no time to shut down.
+    ``stop_timeout`` and ``last_start`` (the duration of the last start) are in seconds; 0 if
+    unknown. ``is_forced`` means that the VM is powered off without a shutdown.
     """
 
     name: str
@@ -34,7 +34,7 @@ class Service:
     is_forced: bool = False
 
     def away(self, target: str) -> str:
-        """Return a sentence about its outage when it stops, and starts on the node ``target``."""
+        """Describe the outage when this resource stops and then starts on the node ``target``."""
         parts = [f"start about {self.last_start} s"] if self.last_start else []
         if self.shutdown:
             parts.insert(0, self.shutdown)
@@ -44,12 +44,12 @@ class Service:
         return f"{self.name} is down until it has started on {target}{length}"
 
     def stops(self) -> str:
-        """Return a sentence about its stop."""
+        """Describe the stop of this resource in one sentence."""
         return f"{self.name} stops ({self.shutdown})" if self.shutdown else f"{self.name} stops"
 
     @property
     def shutdown(self) -> str:
-        """When the guest loses its power; empty for an address."""
+        """A phrase on how the guest is shut down and powered off; empty for an IP address."""
         if not self.is_machine:
             return ""
         if self.is_forced:
@@ -59,7 +59,7 @@ class Service:
 
 
 def of_cib(root: Any) -> dict[str, Service]:
-    """Return the services of a CIB with its status, by the ids of their resources."""
+    """Return the VMs and virtual IP addresses in the CIB ``root``, by resource id."""
     templates = {item.get("id"): item.get("type") for item in root.iter("template")}
     starts = {
         operation.getparent().get("id"): whole_seconds(
@@ -79,7 +79,7 @@ def of_cib(root: Any) -> dict[str, Service]:
 
 
 def _stop_timeout(primitive: Any) -> int:
-    """Return the guest's time; with ``shutdown_timeout``, the operation's is longer than that."""
+    """Return the guest's seconds to shut down: ``shutdown_timeout``, or else the stop timeout."""
     operation = primitive.xpath("operations/op[@name='stop']/@timeout")
     for timeout in (*_parameter(primitive, "shutdown_timeout"), *operation):
         with suppress(ValueError):

@@ -1,7 +1,8 @@
-"""Location constraints with which a job stops a resource, or takes it to a node.
+"""Temporary location constraints with which a job stops a resource or moves it to a node.
 
-They expire, so the cluster recovers by itself when the job or its node dies half-way. A
-target also goes at the next change after its VM has arrived, or when the VM starts elsewhere.
+They expire, so the cluster recovers by itself if the job or its node dies half-way. A *target* (a
+constraint towards a node) is also removed at the next change after its VM has arrived, or when the
+VM starts elsewhere.
 """
 
 from __future__ import annotations
@@ -23,46 +24,49 @@ _STRONG = "100000"  # below INFINITY, so that the pin of a failed migration wins
 
 
 def keep_stopped(root: Any, resource: str, until: float) -> None:
-    """Keep ``resource`` off all nodes ``until`` an epoch time."""
+    """Ban ``resource`` from all nodes in the CIB ``root``, up to the Unix time ``until``."""
     _put(root, _STOP, resource, "-INFINITY", until, operation="defined")
 
 
 def is_stopped(root: Any, resource: str, now: float) -> bool:
-    """Return True if ``keep_stopped`` still holds."""
+    """Return True if ``resource`` has a ban from ``keep_stopped`` that has not expired."""
     end = root.xpath("string(//rsc_location[@id=$id]//@end)", id=_STOP + resource)
     return bool(end > utc(now, _TIME))
 
 
 def let_start(root: Any, resource: str) -> None:
-    """Undo ``keep_stopped``."""
+    """Remove the ban that ``keep_stopped`` has put on ``resource``."""
     _remove(root, {_STOP + resource})
 
 
 def keep_on(root: Any, resources: Collection[str], node: str, until: float) -> None:
-    """Keep ``resources`` on ``node``, whatever other jobs do, ``until`` an epoch time."""
+    """Pin ``resources`` to ``node``, overriding other jobs, up to the Unix time ``until``."""
     for resource in resources:
         _put(root, _STAY, resource, "INFINITY", until, operation="eq", value=node)
 
 
 def let_move(root: Any, resources: Collection[str]) -> None:
-    """Undo ``keep_on``."""
+    """Remove the constraints with which ``keep_on`` has pinned ``resources``."""
     _remove(root, {_STAY + resource for resource in resources})
 
 
 def send(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
-    """Draw each resource to its node ``until`` an epoch time; it stays if that node fails."""
+    """Make each resource prefer its node in ``targets``, up to the Unix time ``until``.
+
+    Also clears the pins of failed migrations. If the target node fails, the resource stays put.
+    """
     history.unpin(root, targets)
     hold(root, targets, until, score)
 
 
 def hold(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
-    """Do the same, but leave the pins of failed migrations."""
+    """Make each resource prefer its node in ``targets``, but keep the pins of failed migrations."""
     for resource, node in targets.items():
         _put(root, _START, resource, score, until, operation="eq", value=node)
 
 
 def keep_targets(root: Any, targets: Mapping[str, str], until: float) -> None:
-    """Have Pacemaker stay with ``targets``, its own choice, when it plans again after some event.
+    """Add weak location constraints, so that Pacemaker keeps its chosen nodes if it replans.
 
     The score only decides between equal nodes.
     """
@@ -77,7 +81,7 @@ def leftovers(root: Any, resource: str) -> list[Any]:
 
 
 def forget(root: Any, moving: Collection[str] = ()) -> None:
-    """Delete all targets, also of killed jobs, except for VMs ``moving`` or kept stopped."""
+    """Delete the move constraints of all jobs, except for resources ``moving`` or kept stopped."""
     ids = {item.get("id") for item in root.iter("rsc_location")}
     needed = {_START + name.removeprefix(_STOP) for name in ids if name.startswith(_STOP)}
     needed |= {prefix + resource for prefix in TARGETS for resource in moving}
@@ -85,7 +89,11 @@ def forget(root: Any, moving: Collection[str] = ()) -> None:
 
 
 def drop_reached(root: Any, base: Any, places: Mapping[str, tuple[str, ...]]) -> bool:
-    """Delete the targets that ``root`` has from ``base`` and that are reached; True if any was."""
+    """Delete the move constraints of resources that have arrived; return True if there were any.
+
+    Only constraints that are unchanged since the CIB ``base`` count. ``places`` has the nodes on
+    which each resource runs.
+    """
     rules = "//rsc_location[starts-with(@id, $id)]"
     earlier = {tuple(item.xpath(".//@*")) for item in base.xpath(rules, id=_START)}
     stopping = {item.get("rsc") for item in root.xpath(rules, id=_STOP)}
@@ -100,7 +108,7 @@ def drop_reached(root: Any, base: Any, places: Mapping[str, tuple[str, ...]]) ->
 
 
 def seconds(root: Any, resources: Collection[str]) -> float:
-    """Return how long ``resources`` may take to move by their timeouts, one after the other."""
+    """Return the sum of all operation timeouts of ``resources``, at least 60: the time to move."""
     primitives = root.iterfind("configuration/resources//primitive")
     chosen = (item for item in primitives if item.get("id") in resources)
     timeouts = (text for item in chosen for text in item.xpath("operations/op/@timeout"))
