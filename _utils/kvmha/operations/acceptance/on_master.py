@@ -59,19 +59,24 @@ def apply(
         )
     allowed = Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow or {})
     answer: dict[str, Any] = {}
-    work = partial(_work, allowed=allowed, again=again, test=test, answer=answer)
+    work = partial(_plan, allowed=allowed, again=again, test=test, answer=answer)
     with nullcontext() if test else lock.only_one(master, cluster, "acceptance", TITLE):
         shown = run(master, TITLE, work, confirm=confirm, test=test)
     return answer or shown
 
 
-def _work(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[str, Any]) -> Work:
+def _check(trial: Trial, left: Plan, *, test: bool) -> None:
+    """Refuse a preview if the first check would fail, unless an earlier run needs cleanup."""
+    if test and not left and (problems := checks.plan_problems(trial.plain())):
+        refuse(["The first check would fail, and no other would run:", *problems])
+
+
+def _plan(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[str, Any]) -> Work:
     """Return the whole test as one step, which fills ``answer``."""
     earlier = job.master.record(job.cluster, FILE, AcceptanceRecord)
     trial = Trial(job.master, job.cluster, _record(job, earlier, again=again))
     left = _left(job, trial.record)
-    if test and not left and (problems := checks.plan_problems(trial.plain())):
-        refuse(["The first check would fail, and no other would run:", *problems])
+    _check(trial, left, test=test)
     with attendant.present(attendant.Attendant()):
         listed = agenda(job, trial, allowed)
     due = [it for it in listed if is_due(it, trial.record)]

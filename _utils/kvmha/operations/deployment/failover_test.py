@@ -49,14 +49,12 @@ def on_request(
     master: Master, *, confirm: str = "", test: bool = False, allow: AllowanceLike = ""
 ) -> dict[str, Any]:
     """Prove a failover of a cluster in use; see ``salt-run kvmha.prove_failover``."""
-    work = beside_sick_vms("prove_failover", partial(_work, allow=allow), test=test)
+    work = beside_sick_vms("prove_failover", partial(_plan, allow=allow), test=test)
     return run(master, "a failover test", work, confirm=confirm, test=test)
 
 
-def _work(job: Job, allow: AllowanceLike) -> Work:
-    todo = of_snapshot(job.master, job.cluster, job.snapshot, deploying=False)
-    if not todo:
-        return Work(notes=todo.notes)
+def _check(job: Job, todo: Plan, allow: AllowanceLike) -> None:
+    """Raise Refused if ``todo`` exceeds ``allow``, or if it is not safe to fence the VM's host."""
     if allow:
         is_permitted(todo, allow)  # only a limit: fencing always needs the cluster's name
     refuse([f"{node} is in maintenance" for node in job.snapshot.out_of_service])
@@ -65,12 +63,19 @@ def _work(job: Job, allow: AllowanceLike) -> Work:
     hit = [vm for vm, hosts in job.snapshot.places.items() if {*hosts} & {*victims}]
     refuse(texts(failing_failovers(job.nodes, job.cluster, job.snapshot, hit)))
 
-    def act() -> Plan:
+
+def _plan(job: Job, allow: AllowanceLike) -> Work:
+    todo = of_snapshot(job.master, job.cluster, job.snapshot, deploying=False)
+    if not todo:
+        return Work(notes=todo.notes)
+    _check(job, todo, allow)
+
+    def _perform() -> Plan:
         refuse(validate(job.master, job.pillar))  # one more node less may be one too many
         return _fail_over(job, todo)
 
     return Work(
-        [JobStep(todo, act)],
+        [JobStep(todo, _perform)],
         confirm=job.cluster.cluster.name,
         effect=f"means that {'; '.join(todo.impact)}",
         proceed=f"to do it: {failover_result.command(job.cluster)}",

@@ -34,11 +34,11 @@ def apply(
     store = backups.store_of(master)
     name = store.find(date)
     saved = backup.select(store.load(name), only)
-    work = partial(_work, keys=store.keys, name=name, saved=saved, only=only)
+    work = partial(_plan, keys=store.keys, name=name, saved=saved, only=only)
     return run(master, "a restore", work, allow=allow, confirm=confirm, test=test, needs=BASIC)
 
 
-def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> Work:
+def _plan(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> Work:
     job.leave_out([node.name for node in job.snapshot.nodes if not node.answered])
     shares, notes = _shares(job, saved, backups.collect(job.master, keys)[0], only)
     part = only.removeprefix("cib/") if only.startswith("cib/") else ""
@@ -47,12 +47,12 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
         order = {"only": part, "objects": shares[node]}
         return keys.with_minion(job.master.opts, job.nodes.minions[node]).seal_order(order)
 
-    def restore(node: str) -> Plan:
+    def _perform(node: str) -> Plan:
         job.announce(plans[node])
         return job.ask(node, on_node.restore, sealed(node), plans[node].digest)
 
     nodes = [node.name for node in job.cluster.nodes if node.name in shares]
-    plans = _plans(job, {node: sealed(node) for node in nodes})
+    plans = _node_plans(job, {node: sealed(node) for node in nodes})
     if not any(plans.values()):
         of_nodes = Plan.joined(plans.values()).notes
         return Work(notes=[*of_nodes, *notes, f"nothing to restore from {name}"])
@@ -61,7 +61,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     command = ("restore", name, f"only={only}") if only else ("restore", name)
     return Work(
         [
-            JobStep(plan, partial(restore, node), f"{node}: restoring {', '.join(shares[node])}")
+            JobStep(plan, partial(_perform, node), f"{node}: restoring {', '.join(shares[node])}")
             for node, plan in plans.items()
         ],
         confirm=cluster,
@@ -75,7 +75,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     )
 
 
-def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
+def _node_plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
     plans, reasons = {}, []
     for node, text in sealed.items():
         try:

@@ -39,7 +39,7 @@ def apply(
     test: bool = False,
 ) -> dict[str, Any]:
     """Replace the key that the master keeps; see ``salt-run kvmha.rotate_key``."""
-    work = partial(_work, live=live)
+    work = partial(_plan, live=live)
     return run(
         master,
         "the rotation of its key",
@@ -51,14 +51,19 @@ def apply(
     )
 
 
-def _work(job: Job, *, live: bool) -> Work:
-    begun = _outstanding(job)
+def _check(job: Job, begun: Plan, *, live: bool) -> None:
+    """Raise Refused if the key cannot be rotated; ``begun`` is the plan of pending changes."""
     if begun or not master_key.current(job.master, job.cluster):
         seen = surveying.observe(job.master, job.cluster, job.pillar)
         master_key.refuse_other_key(job.master, job.cluster, seen.answers)
     refuse(list(_objections(job, begun, live=live)))
 
-    def rotate() -> Plan:
+
+def _plan(job: Job, *, live: bool) -> Work:
+    begun = _outstanding(job)
+    _check(job, begun, live=live)
+
+    def _perform() -> Plan:
         if not begun:
             _renew(job)
         if not live:
@@ -75,7 +80,7 @@ def _work(job: Job, *, live: bool) -> Work:
         [] if live else [f"the key takes effect after a cluster stop: {desired_restarts.COMMAND}"]
     )
     return Work(
-        [JobStep(Plan((change,), impact=(_RISK,) if live else ()), rotate)],
+        [JobStep(Plan((change,), impact=(_RISK,) if live else ()), _perform)],
         confirm=job.cluster.cluster.name,
         effect=f"changes the key: {_RISK}" if live else "creates a new key",
         backup=partial(backups.around_change, reason="before a new key"),

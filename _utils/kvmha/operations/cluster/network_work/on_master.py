@@ -30,7 +30,11 @@ def apply(
     """Let all members wait out outages of the network for ``duration``, or ``end`` that."""
     if end and duration:
         raise KvmhaError("duration: has no meaning with end=True", hint="leave one of them out")
-    plan = _end if end else partial(_begin, seconds=_seconds(duration) if duration else 0)
+    plan = (
+        _plan_end
+        if end
+        else partial(_plan_announcement, seconds=_seconds(duration) if duration else 0)
+    )
     needs = BASIC if end else BASIC | {Aspect.SBD_DISKS}
     return run(master, "network work", plan, confirm=confirm, test=test, needs=needs)
 
@@ -67,9 +71,13 @@ def _obstacles(job: Job) -> Iterator[str]:
             )
 
 
-def _begin(job: Job, seconds: int) -> Work:
+def _check_announcement(job: Job) -> None:
     refuse(list(_obstacles(job)))
     job.leader()  # refuses without quorum
+
+
+def _plan_announcement(job: Job, seconds: int) -> Work:
+    _check_announcement(job)
     answers = job.ask_each(_members(job), on_node.seconds_left)
     left = {name: answer or 0 for name, answer in answers.items()}
     seconds = seconds or max(left.values()) or _DEFAULT
@@ -78,12 +86,12 @@ def _begin(job: Job, seconds: int) -> Work:
     if not due:
         return Work(notes=[f"network work is announced for another {minutes}", _LIMITS])
 
-    def begin() -> None:
+    def _perform() -> None:
         job.ask_each(due, on_node.begin, seconds)
 
-    plan = _plan(due, f"wait out outages of the network for the next {minutes}")
+    plan = _change_on_each(due, f"wait out outages of the network for the next {minutes}")
     return Work(
-        [JobStep(plan, begin, if_failed="Do not begin the work: not all hosts are protected.")],
+        [JobStep(plan, _perform, if_failed="Do not begin the work: not all hosts are protected.")],
         confirm=job.cluster.cluster.name,
         effect=f"slows failovers during the next {minutes}",
         notes=[_LIMITS],
@@ -91,9 +99,13 @@ def _begin(job: Job, seconds: int) -> Work:
     )
 
 
-def _end(job: Job) -> Work:
-    heard = [node.name for node in job.snapshot.nodes if node.answered]
+def _check_end(heard: list[str]) -> None:
     refuse([] if heard else ["no node responds (hint: the announcement also ends by itself)"])
+
+
+def _plan_end(job: Job) -> Work:
+    heard = [node.name for node in job.snapshot.nodes if node.answered]
+    _check_end(heard)
     left = job.ask_each(heard, on_node.seconds_left)
     due = [name for name in heard if left[name] is not None]
     silent = (name for name in _members(job) if name not in heard)
@@ -101,11 +113,11 @@ def _end(job: Job) -> Work:
     if not due:
         return Work(notes=notes or ["no network work is announced"])
 
-    def end() -> None:
+    def _perform() -> None:
         job.ask_each(due, on_node.end)
 
     return Work(
-        [JobStep(_plan(due, "return to the normal consensus timeout"), end)],
+        [JobStep(_change_on_each(due, "return to the normal consensus timeout"), _perform)],
         confirm=job.cluster.cluster.name,
         effect="lets an outage of the network reset hosts again",
         notes=notes,
@@ -113,6 +125,6 @@ def _end(job: Job) -> Work:
     )
 
 
-def _plan(nodes: Iterable[str], text: str) -> Plan:
+def _change_on_each(nodes: Iterable[str], text: str) -> Plan:
     changes = (Change(Action.RUN, f"node:{it}", None, text, Disruption.RELOAD) for it in nodes)
     return Plan(tuple(changes))

@@ -20,35 +20,41 @@ def apply(master: Master, *, test: bool = False) -> dict[str, Any]:
     """Return each delivery as a change; raise KvmhaError, with all of them, if one has failed."""
     if not master.cluster(None)[1].notifications.recipients:
         raise KvmhaError("the pillar has no notifications", hint=_HELP)
-    return run(master, "a test of notifications", _work, confirm="", test=test, needs=BASIC)
+    return run(master, "a test of notifications", _plan, confirm="", test=test, needs=BASIC)
 
 
-def _work(job: Job) -> Work:
-    nodes = [node.name for node in job.snapshot.nodes if node.answered]
+def _check(nodes: list[str]) -> None:
     if not nodes:
         raise Refused("no node responds", hint="salt-run kvmha.status")
+
+
+def _plan(job: Job) -> Work:
+    nodes = [node.name for node in job.snapshot.nodes if node.answered]
+    _check(nodes)
     silent = [node.name for node in job.cluster.nodes if node.name not in nodes]
     notes = [f"{name} does not respond, and is not tested" for name in silent]
     pairs = [(node, to) for node in nodes for to in job.cluster.notifications.recipients]
 
-    def send() -> Plan:
+    def _perform() -> Plan:
         answers = job.ask_each(nodes, send_test)
         errors = [answers[node].get(to, "no result") for node, to in pairs]
-        done = _plan(pairs, (f"FAILED: {error}" if error else "delivered" for error in errors))
+        done = _deliveries(
+            pairs, (f"FAILED: {error}" if error else "delivered" for error in errors)
+        )
         if failed := sum(map(bool, errors)):
             summary = f"{failed} of {len(errors)} deliveries failed"
             raise Refused(f"{done.noted(*notes).text()}\n{summary}", hint=_HELP)
         return done
 
     return Work(
-        [JobStep(_plan(pairs, ["send a test"] * len(pairs)), send)],
+        [JobStep(_deliveries(pairs, ["send a test"] * len(pairs)), _perform)],
         notes=notes,
         proceed="to send it, leave out test=True",
         closing=lambda: notes,
     )
 
 
-def _plan(pairs: Iterable[tuple[str, str]], results: Iterable[str]) -> Plan:
+def _deliveries(pairs: Iterable[tuple[str, str]], results: Iterable[str]) -> Plan:
     return Plan(
         tuple(
             Change(Action.RUN, f"notification:{node} to {to}", None, result)

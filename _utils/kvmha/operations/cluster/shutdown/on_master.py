@@ -50,7 +50,7 @@ def stop(
 ) -> dict[str, Any]:
     """Shut down all VMs and the cluster services of all nodes; see ``salt-run kvmha.stop``."""
     master.run.skips_fenced = True  # power may be running out
-    work = beside_sick_vms("stop", _stop, test=test)
+    work = beside_sick_vms("stop", _plan_stop, test=test)
     needs = sickness.NEEDS | {Aspect.WATCHDOG}
     return run(master, "its stop", work, allow=allow, confirm=confirm, test=test, needs=needs)
 
@@ -59,19 +59,24 @@ def start(
     master: Master, *, allow: AllowanceLike = "", confirm: str = "", test: bool = False
 ) -> dict[str, Any]:
     """Start the cluster services of all nodes, then all VMs; see ``salt-run kvmha.start``."""
-    work = beside_sick_vms("start", _start, test=test)
+    work = beside_sick_vms("start", _plan_start, test=test)
     needs = sickness.NEEDS | guests.NEEDS
     return run(master, "its start", work, allow=allow, confirm=confirm, test=test, needs=needs)
 
 
-def _stop(job: Job) -> Work:
+def _check_stop(job: Job, names: list[str]) -> None:
+    """Raise Refused if stopping the cluster services would reset one of the hosts ``names``."""
+    refuse(resets(job.snapshot, names))
+
+
+def _plan_stop(job: Job) -> Work:
     name, nodes = job.cluster.cluster.name, job.snapshot.nodes
-    absent = _leave_out_dead(job)
+    absent = _check_hosts(job)
     again = f"to start the cluster: salt-run kvmha.start confirm={name}"
     names = [node.name for node in nodes if not is_held(job, node.name) and node.name not in absent]
     if not names:
         return Work(notes=["the cluster is already stopped", again])
-    refuse(resets(job.snapshot, names))
+    _check_stop(job, names)
 
     def closing() -> list[str]:
         job.look(BASIC)  # for power cuts
@@ -92,8 +97,8 @@ def _stop(job: Job) -> Work:
     )
 
 
-def _start(job: Job) -> Work:
-    absent = _leave_out_dead(job)
+def _plan_start(job: Job) -> Work:
+    absent = _check_hosts(job)
     services = start_services(job)
     is_stopped = any(it.options.get("stop_all_resources") for it in job.snapshot.each(Crm).values())
     if not services.plan and not is_stopped:
@@ -136,14 +141,14 @@ def _fence(job: Job, absent: Collection[str]) -> JobStep:
             if not (is_down(snapshot, name) or snapshot.is_member(name))
         )
 
-    def act() -> None:
+    def _perform() -> None:
         job.master.wait(
             missing, timeout=job.cluster.deadlines.resources.total_seconds(), interval=5
         )
 
     names = ", ".join(absent)
     change = Change(Action.RUN, "cluster:absent", None, f"fence {names}, which is still down")
-    return JobStep(Plan((change,)), act, f"waiting for the fencing of {names}", gate="quorate")
+    return JobStep(Plan((change,)), _perform, f"waiting for the fencing of {names}", gate="quorate")
 
 
 def stop_resources(job: Job) -> JobStep:
@@ -152,7 +157,7 @@ def stop_resources(job: Job) -> JobStep:
     busy = [node.name for node in job.snapshot.nodes if busy_vms(job, node.name)]
     ended = (line for node in busy for line in busy_vms(job, node))
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         with suppress(KvmhaError):  # power may be running out, and the unmount kills the rest
             job.ask_each(busy, vacate, "for the stop of the cluster", force=True)
         job.announce(todo)
@@ -160,19 +165,19 @@ def stop_resources(job: Job) -> JobStep:
         return Plan(done.changes, placement=done.placement)
 
     shown = replace(todo, impact=(*ended, *todo.impact))
-    return JobStep(shown, act, "shutting down the VMs, and unmounting the shared storage")
+    return JobStep(shown, _perform, "shutting down the VMs, and unmounting the shared storage")
 
 
 def stop_services(job: Job, nodes: Collection[str]) -> JobStep:
     """Return the step that stops and masks the cluster services of the idle ``nodes``."""
 
-    def act() -> None:
+    def _perform() -> None:
         job.ask_each(nodes, maintenance_node.stop_pacemaker)
         job.ask_each(nodes, maintenance_node.hold)
 
     text = f"stop and mask Pacemaker and corosync on {', '.join(nodes)}"
     change = Change(Action.RUN, "cluster:stop", None, text, Disruption.CLUSTER_STOP)
-    return JobStep(Plan((change,)), act, "stopping the cluster services")
+    return JobStep(Plan((change,)), _perform, "stopping the cluster services")
 
 
 def start_services(job: Job) -> JobStep:
@@ -182,19 +187,19 @@ def start_services(job: Job) -> JobStep:
     if not names:
         return JobStep.wait_for("quorate")
 
-    def act() -> None:
+    def _perform() -> None:
         delay = any(needs_start_delay(job.snapshot, name) for name in names)
         job.ask_each(names, maintenance_node.start, delay=delay)
 
     text = f"start the cluster services on {', '.join(names)}"
     change = Change(Action.RUN, "cluster:services", None, text)
-    return JobStep(Plan((change,)), act, "starting the cluster services", gate="quorate")
+    return JobStep(Plan((change,)), _perform, "starting the cluster services", gate="quorate")
 
 
 def start_resources(job: Job, gate: str = "") -> JobStep:
     """Return the step that lets all resources start, and waits until Pacemaker is idle."""
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         leader = job.leader()
         todo = job.ask(leader, plan_stop_all, stopped=False)
         job.announce(todo)
@@ -202,7 +207,9 @@ def start_resources(job: Job, gate: str = "") -> JobStep:
         return Plan((change,), placement=done.placement)
 
     change = Change(Action.RUN, "cluster:start", None, "start storage and VMs")
-    return JobStep(Plan((change,)), act, "mounting the shared storage, and starting the VMs", gate)
+    return JobStep(
+        Plan((change,)), _perform, "mounting the shared storage, and starting the VMs", gate
+    )
 
 
 def is_changing(job: Job) -> bool:
@@ -210,7 +217,7 @@ def is_changing(job: Job) -> bool:
     return (job.master.folder_of(job.cluster) / CHANGING).exists()
 
 
-def _leave_out_dead(job: Job) -> list[str]:
+def _check_hosts(job: Job) -> list[str]:
     """Return the dead hosts; raise Refused if another is missing, which the start would fence."""
     recorded = job.master.cached(job.cluster, ABSENT, Absent) or Absent()
     down = {*dead(job.snapshot), *recorded.hosts}

@@ -15,7 +15,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster.key import on_master as cluster_key
 from kvmha.operations.config_backup import on_master as backups
-from kvmha.operations.plans.survey import Answers
+from kvmha.operations.plans.survey import Answers, Survey
 from kvmha.operations.steps import surveying
 from kvmha.operations.steps.stages import migrates_over_ssh
 from kvmha.operations.vm.migration import on_master as migration
@@ -25,18 +25,23 @@ from kvmha.stack.corosync.corosync import AUTHKEY
 
 def apply(master: Master, *, confirm: str = "", test: bool = False) -> dict[str, Any]:
     """Store the cluster's records on this master; see ``salt-run kvmha.take_over``."""
-    return run(master, "its takeover", _work, confirm=confirm, test=test, needs=BASIC)
+    return run(master, "its takeover", _plan, confirm=confirm, test=test, needs=BASIC)
 
 
-def _work(job: Job) -> Work:
+def _check(seen: Survey, nodes: Answers) -> None:
+    """Raise Refused if there are no ``nodes``: hosts that have been part of a cluster."""
+    if not nodes:
+        refuse(texts(seen.failures))
+        raise Refused("these hosts are not a cluster yet", hint="salt-run kvmha.deploy")
+
+
+def _plan(job: Job) -> Work:
     name, seen = (
         job.cluster.cluster.name,
         surveying.observe(job.master, job.cluster, job.pillar),
     )
     nodes = {node: host for node, host in seen.answers.items() if host.was_node or host.key}
-    if not nodes:
-        refuse(texts(seen.failures))
-        raise Refused("these hosts are not a cluster yet", hint="salt-run kvmha.deploy")
+    _check(seen, nodes)
     job.leave_out([node.name for node in job.cluster.nodes if node.name not in seen.answers])
     steps = [_members(job, nodes), *_key(job, nodes), *_migration_keys(job, seen.answers)]
     return Work(
@@ -77,7 +82,7 @@ def _key(job: Job, nodes: Answers) -> Iterator[JobStep]:
         raise Refused(f"the nodes have different corosync keys: {listed}", hint=hint)
     (source, wanted), *_ = held.items()
 
-    def fetch() -> None:
+    def _perform() -> None:
         key = backups.fetch_key(job.nodes, source)
         if node_key.fingerprint(key) != wanted:
             raise KvmhaError(f"{source}: {AUTHKEY} has changed or cannot be read")
@@ -86,7 +91,7 @@ def _key(job: Job, nodes: Answers) -> Iterator[JobStep]:
 
     own = cluster_key.fingerprint(master, cluster)
     if own != wanted:
-        yield JobStep(Plan((Change.between("master:authkey", own, wanted),)), fetch)
+        yield JobStep(Plan((Change.between("master:authkey", own, wanted),)), _perform)
 
 
 def _migration_keys(job: Job, answers: Answers) -> Iterator[JobStep]:

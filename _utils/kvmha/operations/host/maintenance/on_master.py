@@ -55,7 +55,10 @@ def apply(
     reason: str = "maintenance",
 ) -> dict[str, Any]:
     """Begin or ``end`` the maintenance of ``node``; see ``salt-run kvmha.maintenance``."""
-    title, work = f"the maintenance of {node}", _end if end else partial(_begin, reason=reason)
+    title, work = (
+        f"the maintenance of {node}",
+        _plan_return if end else partial(_plan_maintenance, reason=reason),
+    )
     name = f"{'return' if end else 'maintenance'} of {node}"
     return run(
         master,
@@ -69,7 +72,7 @@ def apply(
     )
 
 
-def _begin(job: Job, node: str, reason: str) -> Work:
+def _plan_maintenance(job: Job, node: str, reason: str) -> Work:
     def closing() -> list[str]:
         foreign, answering = (
             foreign_vms(job, node),
@@ -92,7 +95,7 @@ def _begin(job: Job, node: str, reason: str) -> Work:
     )
 
 
-def _end(job: Job, node: str) -> Work:
+def _plan_return(job: Job, node: str) -> Work:
     observed = job.snapshot.node(node)
     if not (job.snapshot.reason_of(node) or (observed.answered and observed.require(Host).held)):
         return Work(notes=[f"{node} is not in maintenance"])

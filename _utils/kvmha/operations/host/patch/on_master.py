@@ -40,7 +40,7 @@ def apply(
 ) -> dict[str, Any]:
     """Update each host that has updates or needs a reboot; see ``salt-run kvmha.patch``."""
     now = datetime.fromtimestamp(master.world.now())
-    turns = partial(_work, until=until, end=next_time(until, now) if until else None)
+    turns = partial(_plan, until=until, end=next_time(until, now) if until else None)
     work = beside_sick_vms("patch", turns, test=test)
     return run(
         master,
@@ -53,13 +53,13 @@ def apply(
     )
 
 
-def _work(job: Job, until: str, end: datetime | None) -> Work:
+def _plan(job: Job, until: str, end: datetime | None) -> Work:
     turns, now = _turns(job), job.master.world.now
     if not turns:
         return Work(notes=["all hosts are up to date"])
     longest = 0.0
 
-    def take_turn(node: str) -> Plan:
+    def _perform(node: str) -> Plan:
         nonlocal longest
         began = now()
         if end and began + longest > end.timestamp():
@@ -72,7 +72,7 @@ def _work(job: Job, until: str, end: datetime | None) -> Work:
     stopped = "stopped at {}; the hosts after it were not touched"
     return Work(
         [
-            JobStep(plan, partial(take_turn, node), if_failed=stopped.format(node))
+            JobStep(plan, partial(_perform, node), if_failed=stopped.format(node))
             for node, plan in turns.items()
         ],
         confirm=job.cluster.cluster.name,
@@ -81,6 +81,23 @@ def _work(job: Job, until: str, end: datetime | None) -> Work:
         backup=partial(around_change, reason="before package updates"),
         notes=[_WINDOW.format(end)] if end else [],
     )
+
+
+def _check(job: Job, hosts: list[str], begun: list[str]) -> None:
+    """Raise Refused unless ``hosts`` can leave service; an earlier run left ``begun`` half-way."""
+    foreign = "outside of the cluster: shut it down, or adopt it"
+    refuse(
+        [
+            f"{vm} runs on {name} {foreign}"
+            for name in hosts
+            for vm in maintenance.foreign_vms(job, name)
+        ]
+        + resets(job.snapshot, hosts)
+    )
+    if not begun:  # a host that is half-way comes back first
+        refuse(texts(sickness.harmed(job.cluster, job.snapshot, hosts, later=True)))
+        refuse(texts(failing_returns(job, hosts)))
+    maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
 
 
 def _turns(job: Job) -> dict[str, Plan]:
@@ -97,19 +114,7 @@ def _turns(job: Job) -> dict[str, Plan]:
     hosts = list(dict.fromkeys([*begun, *filter(updates.get, names)]))
     if not hosts:
         return {}
-    foreign = "outside of the cluster: shut it down, or adopt it"
-    refuse(
-        [
-            f"{vm} runs on {name} {foreign}"
-            for name in hosts
-            for vm in maintenance.foreign_vms(job, name)
-        ]
-        + resets(job.snapshot, hosts)
-    )
-    if not begun:  # a host that is half-way comes back first
-        refuse(texts(sickness.harmed(job.cluster, job.snapshot, hosts, later=True)))
-        refuse(texts(failing_returns(job, hosts)))
-    maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
+    _check(job, hosts, begun)
     leader = job.leader()
     moves = job.ask(leader, plan_turns, hosts)
     refuse([f"{leader}: invalid response: no plan for {it}" for it in hosts if it not in moves])

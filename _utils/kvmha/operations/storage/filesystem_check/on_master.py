@@ -36,31 +36,40 @@ def apply(
         raise KvmhaError("end=True mounts it without a repair", hint="leave out end or repair")
     filesystem = storage.filesystem(master.cluster(None)[1], name)
 
-    def work(job: Job) -> Work:
-        return _end(job, name) if end else _work(job, filesystem, repair=repair)
+    def _plan(job: Job) -> Work:
+        return _plan_end(job, name) if end else _plan_fsck(job, filesystem, repair=repair)
 
     title = f"the check of {name}"
-    return run(master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC)
+    return run(master, title, _plan, confirm=confirm, allow=allow, test=test, needs=BASIC)
 
 
-def _work(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
-    name, checker = filesystem.name, _checker(job, filesystem)
-    refuse(_unheard(job, name))
-    todo = job.ask(checker, hold.plan_hold, name)
+def _check_users(job: Job, name: str, checker: str, todo: Plan) -> None:
+    """Raise Refused if the filesystem has users other than the VMs that ``todo`` stops."""
     stopping = tuple(job.snapshot.adopted.get(it, it) for it in todo.interrupted)
     found = job.ask_each(_heard(job), on_node.obstacles, name, stopping, checker)
     users = (user for of_host in found.values() for user in of_host)
     refuse([f"{name} is in use by {user} (hint: end that first)" for user in users])
 
-    def unmount() -> Plan:
+
+def _check_hosts(job: Job, name: str) -> None:
+    refuse(_unheard(job, name))
+
+
+def _plan_fsck(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
+    name, checker = filesystem.name, _checker(job, filesystem)
+    _check_hosts(job, name)
+    todo = job.ask(checker, hold.plan_hold, name)
+    _check_users(job, name, checker, todo)
+
+    def _perform_unmount() -> Plan:
         return replace(job.ask(checker, hold.hold, name, todo), notes=())
 
     address = f"{filesystem.type}:{filesystem.device}"
     check = Change(Action.RUN, address, None, f"check on {checker}, without writing to it")
     text = f"repair on {checker}, which may delete damaged files"
     mend = Change(Action.RUN, address, None, text, Disruption.DATA_LOSS, (name,))
-    fsck = partial(_fsck, job, filesystem, checker)
-    steps = [JobStep(todo, unmount, f"unmounting {name}")]
+    fsck = partial(_perform_fsck, job, filesystem, checker)
+    steps = [JobStep(todo, _perform_unmount, f"unmounting {name}")]
     if repair:
         steps.append(JobStep(Plan((mend,)), partial(fsck, mend), f"repairing {name}"))
     steps.append(JobStep(Plan((check,)), partial(fsck, check), f"checking {name}"))
@@ -76,25 +85,29 @@ def _work(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
     )
 
 
-def _end(job: Job, name: str) -> Work:
-    if not job.ask(job.leader(), hold.is_held, name):
-        return Work(notes=[f"no check keeps {name} unmounted"])
+def _check_end(job: Job, name: str) -> None:
     if not job.snapshot.active_on(f"fs-{name}"):  # else no check has begun
         refuse(_users(job, name))
+
+
+def _plan_end(job: Job, name: str) -> Work:
+    if not job.ask(job.leader(), hold.is_held, name):
+        return Work(notes=[f"no check keeps {name} unmounted"])
+    _check_end(job, name)
     return Work([_mount(job, name)], confirm=name, effect=f"mounts {name}, even if it is damaged")
 
 
 def _mount(job: Job, name: str) -> JobStep:
     todo = job.ask(job.leader(), hold.plan_release, name)
 
-    def act() -> Plan:
+    def _perform_mount() -> Plan:
         job.look(BASIC)  # hours may have passed
         return job.ask(job.leader(), hold.release, name, todo)
 
-    return JobStep(todo, act, f"mounting {name}")
+    return JobStep(todo, _perform_mount, f"mounting {name}")
 
 
-def _fsck(job: Job, filesystem: Filesystem, checker: str, change: Change) -> Plan:
+def _perform_fsck(job: Job, filesystem: Filesystem, checker: str, change: Change) -> Plan:
     """Run the check or the repair that ``change`` has announced."""
     name, is_repair = filesystem.name, change.disruption is Disruption.DATA_LOSS
     job.look(BASIC)

@@ -36,17 +36,17 @@ def apply(
     test: bool = False,
 ) -> dict[str, Any]:
     """Adopt ``vm`` from ``node``, by default its only host; see ``salt-run kvmha.adopt_vm``."""
-    work = partial(_work, vm=vm, node=node, live=live, filesystem=filesystem)
+    work = partial(_plan, vm=vm, node=node, live=live, filesystem=filesystem)
     title = f"the adoption of {vm}"
     return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node, needs=NEEDS)
 
 
-def _work(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
+def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     case = case_of(job, vm, node, live=live, filesystem=filesystem)
     if not case.todo:
         return Work(notes=case.todo.notes)
 
-    def hand_over() -> Plan:
+    def _perform() -> Plan:
         steps = desired.steps_of(case.todo)
         notes = job.task(case.host, take, vm, case.snippet, steps, live=case.live)
         if not (case.live or case.vm.stopped):
@@ -57,7 +57,7 @@ def _work(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     options = ["live=True"] if live else []
     options += [f"filesystem={filesystem}"] if filesystem else []
     return Work(
-        [JobStep(Plan(case.todo.changes), hand_over, f"{vm}: adopting it on {case.host}")],
+        [JobStep(Plan(case.todo.changes), _perform, f"{vm}: adopting it on {case.host}")],
         confirm=vm,
         effect=f"hands {vm} over to the cluster, {how}",
         command=("adopt_vm", vm, f"from={case.host}", *options),

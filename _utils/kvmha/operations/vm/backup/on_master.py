@@ -29,7 +29,7 @@ def apply(
 ) -> dict[str, Any]:
     """Back up ``vms``, and return what was done, as a plan; see ``salt-run kvmha.backup_vm``."""
     vms_named(master.cluster(None)[1], vms)
-    work = partial(_work, vms=vms, full=full)
+    work = partial(_plan_backup, vms=vms, full=full)
     focus = Focus(tuple(vms)).asking(node.plan, tuple(vms), full, None)
     return run(
         master,
@@ -42,13 +42,13 @@ def apply(
     )
 
 
-def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
+def _plan_backup(job: Job, vms: Sequence[str], full: bool) -> Work:
     hosts = {vm: job.node_for(vm) for vm in vms}
     nodes = sorted(set(hosts.values()))
     shares = hosts if len(nodes) > 1 else None
     todo = Plan.joined(job.ask_each(nodes, node.plan, tuple(vms), full, shares).values())
 
-    def back_up() -> Plan:
+    def _perform() -> Plan:
         answers = job.ask_each(nodes, node.back_up, hosts, full)
         outcomes = {vm: outcome for answer in answers.values() for vm, outcome in answer.items()}
         changes = (
@@ -62,7 +62,7 @@ def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
             raise KvmhaError("\n".join([*(change.text() for change in done.changes), *errors]))
         return done
 
-    return Work([JobStep(todo, back_up, f"backing up {', '.join(vms)}")])
+    return Work([JobStep(todo, _perform, f"backing up {', '.join(vms)}")])
 
 
 def delete(
@@ -78,7 +78,7 @@ def delete(
     if not names:
         raise KvmhaError("no backup was named", hint=f"salt-run kvmha.vm_backups {vm} lists them")
 
-    def work(job: Job) -> Work:
+    def _plan_deletion(job: Job) -> Work:
         host, request = job.leader(), (vm, tuple(names), cluster)
         todo = job.ask(host, node.plan_deletion, *request)
         step = JobStep(todo, lambda: job.task(host, node.delete, *request, todo.digest))
@@ -88,7 +88,7 @@ def delete(
     return run(
         master,
         f"the deletion of backups of {vm}",
-        work,
+        _plan_deletion,
         confirm=confirm,
         test=test,
         needs=BASIC,

@@ -22,7 +22,7 @@ def apply(
 ) -> dict[str, Any]:
     """Boot a backup of ``vm``; see ``salt-run kvmha.prove_backup``."""
     vm_named(master.cluster(None)[1], vm)
-    work = partial(_prove, vm=vm, backup=backup, node=node)
+    work = partial(_plan, vm=vm, backup=backup, node=node)
     return run(
         master,
         f"the proof of a backup of {vm}",
@@ -47,16 +47,16 @@ def _least_loaded(job: Job, name: str) -> str:
     return min(used, key=used.__getitem__) if used else job.leader()
 
 
-def _prove(job: Job, vm: str, backup: str, node: str) -> Work:
+def _plan(job: Job, vm: str, backup: str, node: str) -> Work:
     node = node or _least_loaded(job, vm)
     backup = printable.line(job.ask(node, proof.provable, vm, backup))
     todo = Plan(
         (Change(Action.RUN, f"vm:{vm}", None, f"boot backup {backup} on {node}, isolated"),)
     )
 
-    def prove() -> Plan:
+    def _perform() -> Plan:
         if error := job.task(node, proof.prove, vm, backup).error:
             raise KvmhaError(f"backup {backup} of {vm} is not proven: {error}")
         return Plan(todo.changes, notes=(f"backup {backup} of {vm} boots: the guest answered",))
 
-    return Work([JobStep(todo, prove)])
+    return Work([JobStep(todo, _perform)])

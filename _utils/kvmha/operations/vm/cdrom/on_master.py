@@ -42,7 +42,7 @@ def apply(
     return run(
         master,
         f"the CD of {vm}",
-        partial(_work, vm=vm, iso=medium, boot=boot, force=force),
+        partial(_plan, vm=vm, iso=medium, boot=boot, force=force),
         confirm=confirm,
         allow=allow,
         test=test or not (iso or eject or boot),
@@ -51,15 +51,15 @@ def apply(
     )
 
 
-def _work(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Work:
+def _plan(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Work:
     node = node_with_files(job, vm)
     todo = job.ask(node, on_node.plan, vm, iso)
 
-    def change() -> Plan:
+    def _perform_change() -> Plan:
         job.ask(node, on_node.change, vm, iso or "")
         return Plan(todo.changes, notes=() if boot else todo.notes)
 
-    steps = [JobStep(todo, change)] if todo else []
+    steps = [JobStep(todo, _perform_change)] if todo else []
     if boot:
         steps.append(_boot(job, node, vm, iso, force))
     if not steps:
@@ -75,10 +75,10 @@ def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> JobStep
     if todo.interrupted:
         refuse(texts(failing_restarts(job, todo, todo.interrupted)))
 
-    def act() -> Plan:
+    def _perform_boot() -> Plan:
         job.announce(todo)
         done = job.ask(node, on_node.boot, vm, force, todo.digest)
         job.find_power_cuts(job.hosts(todo.interrupted) or [node])
         return done
 
-    return JobStep(todo, act)
+    return JobStep(todo, _perform_boot)

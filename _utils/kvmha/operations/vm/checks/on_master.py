@@ -21,7 +21,7 @@ from kvmha.stack.vms.actions.suspension import LONGEST_SECONDS
 def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) -> dict[str, Any]:
     """Suspend the guest checks of ``vms`` for ``duration`` from now; 0 resumes them."""
     vms_named(master.cluster(None)[1], vms)
-    work = partial(_work, vms=tuple(vms), seconds=_seconds(duration))
+    work = partial(_plan, vms=tuple(vms), seconds=_seconds(duration))
     title, focus = f"the checks of {', '.join(vms)}", Focus(tuple(vms), any_node=True)
     return run(master, title, work, confirm="", test=test, needs=BASIC, focus=focus)
 
@@ -38,7 +38,7 @@ def _seconds(duration: str) -> int:
     return seconds
 
 
-def _work(job: Job, vms: tuple[str, ...], seconds: int) -> Work:
+def _plan(job: Job, vms: tuple[str, ...], seconds: int) -> Work:
     leader = job.leader(preferring=job.hosts(vms))
     if not (todo := job.ask(leader, on_node.plan, vms, seconds)):
         return Work(notes=todo.notes)

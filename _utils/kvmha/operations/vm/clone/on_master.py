@@ -24,7 +24,7 @@ def apply(master: Master, request: Request, *, test: bool) -> dict[str, Any]:
     """Return the plan of a clone, and its pillar ``entry``; see ``salt-run kvmha.clone_vm``."""
     require_name(request.to)
     entry: dict[str, Any] = {}
-    work = partial(_work, request=request, entry=entry)
+    work = partial(_plan, request=request, entry=entry)
     done = run(master, f"the clone of {request.vm}", work, confirm="", test=test, needs=BASIC)
     return done | {"entry": entry}
 
@@ -37,7 +37,7 @@ def abandon(job: Job, vm: str, *, test: bool) -> Plan:
     return Plan((Change(Action.RUN, f"vm:{vm}", None, "remove its unfinished clone"),))
 
 
-def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
+def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     vm_named(job.cluster, request.vm)
     node = node_with_storage(job, request.vm)
     seen = job.ask(node, on_node.preview, request)
@@ -48,7 +48,7 @@ def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
             return []
         return [entry_note(entry), f"add that entry, then start {request.to} with: {DEPLOY}"]
 
-    def copy() -> Plan:
+    def _perform() -> Plan:
         done = job.task(node, on_node.clone, request)
         entry.clear()
         entry.update(printable.data(done.entry, printable.line))
@@ -59,4 +59,4 @@ def _work(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     if hosts := job.snapshot.hosts(request.to):
         text = f"a VM {request.to} runs on {hosts[0]} already"
         raise Refused(text, hint="choose another name with to=NAME")
-    return Work([JobStep(seen.plan, copy, f"{request.vm}: cloning on {node}")], closing=closing)
+    return Work([JobStep(seen.plan, _perform, f"{request.vm}: cloning on {node}")], closing=closing)

@@ -30,19 +30,24 @@ def apply(
     """Delete them once no node objects; see ``salt-run kvmha.delete_disks``."""
     if not vms:
         raise KvmhaError("no VM was named", hint="salt-run kvmha.delete_disks NAME test=True")
-    work, title = partial(_work, vms=vms), f"the deletion of {', '.join(vms)}"
+    work, title = partial(_plan, vms=vms), f"the deletion of {', '.join(vms)}"
     allow = {"data_loss": list(vms)} if test else allow  # every preview would be refused
     needs = gates.gate("storage").needs
     return run(master, title, work, allow=allow, confirm=confirm, test=test, needs=needs)
 
 
-def _work(job: Job, vms: Sequence[str]) -> Work:
-    job.leave_out(job.snapshot.out_of_service)
+def _check(job: Job, vms: Sequence[str]) -> None:
+    """Raise Refused if a VM is in the pillar or may be running, or if the storage has problems."""
     reasons = [f"{vm.name} is in the pillar" for vm in job.cluster.vms if vm.name in vms]
     reasons += [f"{vm} runs on {host}" for vm in vms for host in job.snapshot.hosts(vm)]
     hint = "(hint: set state: absent for it, and deploy first)"
     refuse([*(f"{reason} {hint}" for reason in reasons), *job.problems("storage")])
     refuse(job.snapshot.unknown(Aspect.HYPERVISOR, job.master.in_service(job.cluster)))
+
+
+def _plan(job: Job, vms: Sequence[str]) -> Work:
+    job.leave_out(job.snapshot.out_of_service)
+    _check(job, vms)
     steps = {vm: _step(job, vm) for vm in vms}
     absent = [vm.name for vm in job.cluster.former_vms if vm.name in vms]
     empty = [vm for vm in vms if not steps[vm].plan]
@@ -67,12 +72,12 @@ def _step(job: Job, vm: str) -> JobStep:
     plans = job.ask_each(job.master.in_service(job.cluster), plan_deletion, vm)
     node = max(plans, key=lambda node: len(plans[node].changes))
 
-    def delete() -> Plan:
+    def _perform() -> Plan:
         job.master.keep(job.cluster, _DELETED, _deleted(job) | {vm: float(job.master.world.now())})
         job.announce(plans[node])
         return job.ask(node, delete_files, vm, plans[node].digest)
 
-    return JobStep(plans[node], delete)
+    return JobStep(plans[node], _perform)
 
 
 def _deleted(job: Job) -> dict[str, float]:

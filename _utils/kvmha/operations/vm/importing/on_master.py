@@ -25,17 +25,21 @@ def apply(
 ) -> dict[str, Any]:
     """Return the plan, and once the disks are there the ``entry``; see ``kvmha.import_vm``."""
     entry: dict[str, Any] = {}
-    work = partial(_work, request=request, networks=networks, virtio=virtio, entry=entry)
+    work = partial(_plan, request=request, networks=networks, virtio=virtio, entry=entry)
     result = run(master, f"the import of {request.path}", work, confirm="", test=test, needs=BASIC)
     return result | ({"entry": entry} if entry else {})
 
 
-def _work(
-    job: Job, request: Request, networks: Networks, *, virtio: bool, entry: dict[str, Any]
-) -> Work:
+def _check(job: Job) -> None:
     if not job.cluster.storage.filesystems:
         raise KvmhaError("an import needs a cluster filesystem", hint="see storage.filesystems")
     job.leader()  # refuses without quorum
+
+
+def _plan(
+    job: Job, request: Request, networks: Networks, *, virtio: bool, entry: dict[str, Any]
+) -> Work:
+    _check(job)
     members = [node.name for node in job.snapshot.nodes if node.runs_pacemaker and node.is_quorate]
     nodes = job.ask_each(members, on_node.abilities)
     filesystem = request.filesystem or job.cluster.storage.filesystems[0].name
@@ -56,7 +60,7 @@ def _work(
         yield printable.line(f"  - {yaml_line(entry)}")
         yield "keep the original VM off, and start this one with: salt-run kvmha.deploy"
 
-    def convert() -> None:
+    def _perform() -> None:
         done = job.task(node, on_node.convert, request, survey.stamp)
         drivers = done.imported or Drivers()
         entry.update(desired.entry(done, filesystem, places, drivers))
@@ -78,7 +82,7 @@ def _work(
     warnings = [] if request.uses_v2v else [desired.unchanged(survey.machine)]
     plan = desired.plan(survey, uses_v2v=request.uses_v2v)
     return Work(
-        [JobStep(plan, convert, f"{survey.name}: importing on {node}")],
+        [JobStep(plan, _perform, f"{survey.name}: importing on {node}")],
         notes=[*hardware, *warnings],
         closing=lambda: [*warnings, *closing()],
     )

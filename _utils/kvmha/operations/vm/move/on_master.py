@@ -34,7 +34,7 @@ def apply(
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
     live = tuple(vm.name for vm in vms_named(master.cluster(None)[1], vms) if vm.migrate)
     question = Question(tuple(vms), live, (to,) if live else ())
-    work = partial(_work, vms=tuple(vms), to=to, question=question)
+    work = partial(_plan, vms=tuple(vms), to=to, question=question)
     focus = Focus(tuple(vms), target=to).asking(on_node.plan, tuple(vms), to)
     focus, title = focus.asking(offer, question), f"the move of {', '.join(vms)}"
     return run(
@@ -50,13 +50,10 @@ def apply(
     )
 
 
-def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
-    sources = [job.snapshot.node(host) for host in job.hosts(vms) if host != to]
-    unheard = [it.name for it in sources if not it.answered or it.failure]
-    job.leave_out(unheard)  # Pacemaker needs no minion there
-    todo = job.ask(_leader(job, job.hosts(vms)), on_node.plan, vms, to)
-    if not todo:
-        return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
+def _check(
+    job: Job, vms: tuple[str, ...], todo: Plan, question: Question, unheard: list[str]
+) -> None:
+    """Raise Refused if a move in ``todo`` would fail, unless a move is already in progress."""
     is_begun = any(job.snapshot.transition(vm_resource(vm)) for vm in vms)
     if not is_begun and failing_moves(
         job, todo, offers=job.answered(offer, question), unheard=unheard
@@ -66,7 +63,17 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
         ended = [vm for vm in vms if any(gives_way(it.jobs.get(vm, "")) for it in tasks)]
         refuse(failing_moves(job, todo, waited_for=ended, unheard=unheard))
 
-    def act() -> Plan:
+
+def _plan(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
+    sources = [job.snapshot.node(host) for host in job.hosts(vms) if host != to]
+    unheard = [it.name for it in sources if not it.answered or it.failure]
+    job.leave_out(unheard)  # Pacemaker needs no minion there
+    todo = job.ask(_leader(job, job.hosts(vms)), on_node.plan, vms, to)
+    if not todo:
+        return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
+    _check(job, vms, todo, question, unheard)
+
+    def _perform() -> Plan:
         hosts = job.hosts(todo.interrupted)
         # Not the target: if that dies, the source is left to say so.
         done = job.ask(_leader(job, hosts or job.hosts(vms)), on_node.move, vms, to, todo)
@@ -74,7 +81,7 @@ def _work(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
         return done
 
     return Work(
-        [JobStep(todo, act, f"moving {', '.join(vms)} to {to}")],
+        [JobStep(todo, _perform, f"moving {', '.join(vms)} to {to}")],
         confirm=",".join(todo.interrupted),
         effect=f"restarts {', '.join(todo.interrupted)}",
         notes=[f"the minion of {host} does not respond: only {to} was checked" for host in unheard],

@@ -30,7 +30,7 @@ def stop(
 ) -> dict[str, Any]:
     """Stop ``vms`` and keep them stopped; see ``salt-run kvmha.stop_vm``."""
     vms_named(master.cluster(None)[1], vms)
-    work = partial(_stop, vms=tuple(vms), force=force)
+    work = partial(_plan_stop, vms=tuple(vms), force=force)
     focus = Focus(tuple(vms), any_node=True).asking(vm_power.plan_stop, tuple(vms), force)
     title = f"the stop of {', '.join(vms)}"
     return run(
@@ -38,14 +38,18 @@ def stop(
     )
 
 
-def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
-    hosts, names = job.hosts(vms), ", ".join(vms)
+def _check_stop(job: Job, hosts: Sequence[str], force: bool) -> None:
     if force:  # only its host can cut the power of a VM
         refuse(job.snapshot.unknown(Aspect.HOST, hosts))
+
+
+def _plan_stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
+    hosts, names = job.hosts(vms), ", ".join(vms)
+    _check_stop(job, hosts, force)
     leader = job.leader(preferring=hosts)  # only a VM's host knows whether it was forced off
     todo = job.ask(leader, vm_power.plan_stop, vms, force)
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         nodes = hosts if force and hosts else [leader]
         done = job.ask_each(nodes, vm_power.stop, vms, force)
         if not force:
@@ -55,7 +59,7 @@ def _stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
     if not todo:
         return Work(notes=[f"{vm} is stopped already" for vm in vms])
     return Work(
-        [JobStep(todo, act, f"stopping {names}")],
+        [JobStep(todo, _perform, f"stopping {names}")],
         confirm=",".join(vms) if todo.disruption else "",
         effect=f"{'cuts the power of' if force else 'stops'} {names}",
     )
@@ -68,7 +72,7 @@ def start(
     hint = "(hint: remove the key, and repeat the command)"
     named = vms_named(master.cluster(None)[1], vms)
     refuse([f"{vm.name} has stopped: true in the pillar {hint}" for vm in named if vm.stopped])
-    work = partial(_start, vms=tuple(vms))
+    work = partial(_plan_start, vms=tuple(vms))
     focus = Focus(tuple(vms), any_node=True).asking(vm_power.plan_start, tuple(vms))
     title = f"the start of {', '.join(vms)}"
     return run(
@@ -86,7 +90,7 @@ def _resume(job: Job, vm: str) -> JobStep | None:
     return JobStep(todo, lambda: job.ask(hosts[0], resume.resume, vm), f"resuming {vm}")
 
 
-def _start(job: Job, vms: tuple[str, ...]) -> Work:
+def _plan_start(job: Job, vms: tuple[str, ...]) -> Work:
     homes = {
         it.mount for vm in vms_named(job.cluster, vms) if (it := job.cluster.filesystem_of(vm))
     }
@@ -100,13 +104,13 @@ def _start(job: Job, vms: tuple[str, ...]) -> Work:
         return Work(list(resumes.values()), notes=notes)
     refuse(failing_moves(job, todo))
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         due = {change.address for change in todo.changes}
         others = tuple(vm for vm in vms if vm not in resumes or f"vm:{vm}" in due)
         return job.ask(leader, vm_power.start, others, todo)
 
     return Work(
-        [JobStep(todo, act, f"starting {', '.join(vms)}"), *resumes.values()],
+        [JobStep(todo, _perform, f"starting {', '.join(vms)}"), *resumes.values()],
         confirm=",".join(todo.interrupted),
         effect=f"interrupts {', '.join(todo.interrupted)}",
     )

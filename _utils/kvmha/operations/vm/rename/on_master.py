@@ -29,20 +29,24 @@ def apply(
         if new := next((it.name for it in cluster.vms if vm in it.former_names), ""):
             hint = f"use the new name: salt-run kvmha.rename_vm {new} test=True"
         raise KvmhaError(f"the pillar has no VM {vm!r} with former_names", hint=hint)
-    work = partial(_work, vm=vm_named(cluster, vm))
+    work = partial(_plan, vm=vm_named(cluster, vm))
     return run(master, f"the rename of {vm}", work, allow=allow, confirm=confirm, test=test)
 
 
-def _work(job: Job, vm: Vm) -> Work:
+def _check(job: Job, nodes: list[str]) -> None:
+    refuse(job.snapshot.unknown(Aspect.HYPERVISOR, nodes))
+
+
+def _plan(job: Job, vm: Vm) -> Work:
     job.leave_out({*job.snapshot.out_of_service, *job.away()})
     nodes = job.master.in_service(job.cluster)
-    refuse(job.snapshot.unknown(Aspect.HYPERVISOR, nodes))
+    _check(job, nodes)
     node, rest = _node(job, vm), f"backup schedules and metrics get the new name from: {DEPLOY}"
     if not (todo := job.ask(node, plan_rename, vm.name)):
         return Work(notes=(*todo.notes, rest))
     job.ask_each(nodes, refuse_defined, vm.name)
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         job.announce(todo)
         done = job.ask(node, rename, vm.name, todo)
         job.find_power_cuts(nodes if len(todo.interrupted) > 1 else [node])
@@ -52,7 +56,7 @@ def _work(job: Job, vm: Vm) -> Work:
     others = [name for name in todo.interrupted if name not in (vm.name, *vm.former_names)]
     restarts = f", and restarts {', '.join(todo.interrupted)}" if todo.interrupted else ""
     return Work(
-        [JobStep(todo, act, if_failed=f"{vm.name} may be down")],
+        [JobStep(todo, _perform, if_failed=f"{vm.name} may be down")],
         confirm=",".join([vm.name, *others]),
         effect=f"renames {todo.changes[0].old} to {vm.name}{restarts}",
         closing=lambda: [rest],

@@ -38,7 +38,7 @@ def apply(
     those in ``confirm``.
     """
     vms_named(master.cluster(None)[1], vms)
-    work, title = partial(_work, vms=vms, to=to, force=force), f"the restart of {', '.join(vms)}"
+    work, title = partial(_plan, vms=vms, to=to, force=force), f"the restart of {', '.join(vms)}"
     focus = Focus(tuple(vms)).asking(plan_restart, vms[0], to, force)
     focus = focus.asking(offer, Question(tuple(sorted(vms))))
     return run(
@@ -55,12 +55,17 @@ def apply(
     )
 
 
-def _work(job: Job, vms: Sequence[str], to: str, force: bool) -> Work:
-    steps = [_step(job, vm, to, force) for vm in vms]
-    todo = preview(steps)
+def _check(job: Job, vms: Sequence[str], todo: Plan) -> None:
+    """Raise Refused if a VM that ``todo`` interrupts would not start again."""
     if {*todo.interrupted} - {*vms}:
         job.look(job.needs)  # the first look has not waited for their hosts
     refuse(texts(failing_restarts(job, todo, todo.interrupted)))
+
+
+def _plan(job: Job, vms: Sequence[str], to: str, force: bool) -> Work:
+    steps = [_step(job, vm, to, force) for vm in vms]
+    todo = preview(steps)
+    _check(job, vms, todo)
     stopping = dict.fromkeys([*vms, *todo.interrupted])
     return Work(
         steps,
@@ -74,7 +79,7 @@ def _step(job: Job, vm: str, to: str, force: bool) -> JobStep:
     node = job.node_for(vm)  # its host can read its domain XML
     todo = job.ask(node, plan_restart, vm, to, force)
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         job.announce(todo)
         done = job.ask(node, restart, vm, to, force, todo.digest)
         # The VMs that stop with it may be anywhere after an earlier step.
@@ -82,4 +87,4 @@ def _step(job: Job, vm: str, to: str, force: bool) -> JobStep:
         job.find_power_cuts(everywhere if len(todo.interrupted) > 1 else [node])
         return done
 
-    return JobStep(todo, act, if_failed=f"{vm} may be down")
+    return JobStep(todo, _perform, if_failed=f"{vm} may be down")

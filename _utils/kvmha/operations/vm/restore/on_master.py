@@ -32,19 +32,25 @@ def apply(
     """Restore a VM; see ``salt-run kvmha.restore_vm``."""
     require_name(request.name)
     entry: dict[str, Any] = {}
-    work, title = partial(_restore, request=request, entry=entry), f"the restore of {request.name}"
+    work, title = partial(_plan, request=request, entry=entry), f"the restore of {request.name}"
     allow = {"data_loss": [request.name]} if test else allow  # every preview would be refused
     done = run(master, title, work, allow=allow, confirm=confirm, test=test, needs=BASIC)
     return done | {"entry": entry}
 
 
-def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
-    name, snapshot = request.name, job.snapshot
+def _check(job: Job, name: str) -> None:
+    """Raise Refused if a domain ``name`` runs outside of the cluster's control."""
+    snapshot = job.snapshot
     is_listed = any(vm.name == name for vm in job.cluster.vms)
     managed = snapshot.active_on(vm_resource(name)) if is_listed else ()
     hint = "(hint: shut it down there, or restore with to=NAME)"
     others = [host for host in snapshot.hosts(name) if host not in managed]
     refuse([f"{name} runs on {host}, and not as a VM of the pillar {hint}" for host in others])
+
+
+def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
+    name = request.name
+    _check(job, name)
     node = node_with_storage(job, name)
     seen = job.ask(node, on_node.preview, request)
     todo, request = seen.plan, replace(request, backup=printable.line(seen.backup))
@@ -54,7 +60,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     if not todo:
         return Work(notes=[*todo.notes, *closing])
 
-    def restore() -> Plan:
+    def _perform() -> Plan:
         for note in todo.notes:  # while it can still be cancelled
             job.master.progress(f"  {note}")
         return Plan(todo.changes, notes=job.task(node, on_node.restore, request, todo.digest).notes)
@@ -62,7 +68,7 @@ def _restore(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     command = ("restore_vm", *request.words())
     consent = f" confirm={name} allow='{{data_loss: [{name}]}}'" if todo.disruption else ""
     return Work(
-        [JobStep(todo, restore)],
+        [JobStep(todo, _perform)],
         confirm=name if todo.disruption else "",
         effect=f"replaces the data of {name} with backup {request.backup}",
         command=command,

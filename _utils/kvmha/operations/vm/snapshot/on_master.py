@@ -31,15 +31,23 @@ def create(
     name = name or values.utc(master.world.now(), "at-%Y%m%d-%H%M%S")
     require_name(name)
 
-    def work(job: Job) -> Work:
+    def _plan_creation(job: Job) -> Work:
         node = node_with_files(job, vm)
         todo = job.ask(node, on_node.plan_create, vm, name)
         act = partial(job.ask, node, on_node.create, vm, name, description)
-        return _work(todo, act, f"taking the snapshot {name} of {vm}")
+        return _single_step(todo, act, f"taking the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
     focus = Focus((vm,)).asking(on_node.plan_create, vm, name)
-    return run(master, f"a snapshot of {vm}", work, needs=BASIC, focus=focus, confirm="", test=test)
+    return run(
+        master,
+        f"a snapshot of {vm}",
+        _plan_creation,
+        needs=BASIC,
+        focus=focus,
+        confirm="",
+        test=test,
+    )
 
 
 def delete(
@@ -47,11 +55,11 @@ def delete(
 ) -> dict[str, Any]:
     """Delete a snapshot; see ``salt-run kvmha.delete_snapshot``."""
 
-    def work(job: Job) -> Work:
+    def _plan_deletion(job: Job) -> Work:
         node = node_with_files(job, vm)
         todo = job.ask(node, on_node.plan_delete, vm, name)
         act = partial(job.task, node, on_node.delete, vm, name)
-        steps = _work(todo, act, f"deleting the snapshot {name} of {vm}")
+        steps = _single_step(todo, act, f"deleting the snapshot {name} of {vm}")
         return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
 
     vm_named(master.cluster(None)[1], vm)
@@ -59,7 +67,7 @@ def delete(
     return run(
         master,
         f"the deletion of a snapshot of {vm}",
-        work,
+        _plan_deletion,
         needs=BASIC,
         focus=focus,
         confirm=confirm,
@@ -78,11 +86,11 @@ def revert(
 ) -> dict[str, Any]:
     """Take a VM back to a snapshot; see ``salt-run kvmha.revert_vm``."""
 
-    def work(job: Job) -> Work:
+    def _plan_revert(job: Job) -> Work:
         node = node_with_files(job, vm)
         todo = job.ask(node, on_node.plan_revert, vm, name)
         act = partial(job.ask, node, on_node.revert, vm, name)
-        steps = _work(todo, act, f"reverting {vm} to {name}")
+        steps = _single_step(todo, act, f"reverting {vm} to {name}")
         effect = f"discards all that {vm} has written since {name}, and later snapshots"
         return replace(steps, confirm=vm, effect=effect)
 
@@ -91,7 +99,7 @@ def revert(
     return run(
         master,
         f"the revert of {vm}",
-        work,
+        _plan_revert,
         needs=BASIC,
         focus=focus,
         allow=allow,
@@ -141,7 +149,7 @@ def _reader(job: Job) -> str:
     return job.leader(without=[name for name in counts if counts[name] < max(counts.values())])
 
 
-def _work(todo: Plan, act: Callable[[], Plan], title: str) -> Work:
+def _single_step(todo: Plan, act: Callable[[], Plan], title: str) -> Work:
     if not todo:
         return Work(notes=todo.notes)
     return Work(
