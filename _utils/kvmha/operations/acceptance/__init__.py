@@ -1,1 +1,1 @@
-"""The acceptance test: one command that proves a cluster with the other jobs. See ADR 105."""
+"""The acceptance test: one command that tests a cluster by running other jobs. See ADR 105."""

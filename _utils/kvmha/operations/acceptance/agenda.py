@@ -1,4 +1,4 @@
-"""Which checks a run has, what each interrupts, and why some are skipped."""
+"""The checks of an acceptance test, their impact, and the reasons to skip them."""
 
 from __future__ import annotations
 
@@ -28,9 +28,10 @@ _DRILLS = {"lose_link": "Loss of a link", "lose_san": "Loss of the SAN"}
 
 @immutable
 class Check:
-    """One check, with its preview in ``plan``. It is not run if there is a reason to ``skip`` it.
+    """One check of the acceptance test: the function ``act``, and its preview in ``plan``.
 
-    After the failure of a check that ``is_basic``, only the clean-up runs.
+    If ``skip`` holds a reason, the check is not run. If a check with ``is_basic`` fails, only the
+    clean-up runs after it.
     """
 
     name: str
@@ -46,13 +47,16 @@ def agenda(job: Job, trial: Trial, allowed: Allowance) -> list[Check]:
     """Return all checks in order, with the reasons to skip them."""
     spec, record = job.cluster, trial.record
     no_home = "" if home(spec) else "the test's VM needs a cluster filesystem"
-    with_vm = [_permitted(replace(it, skip=no_home or it.skip), allowed) for it in _with_vm(job)]
+    with_vm = [
+        _skip_unless_allowed(replace(it, skip=no_home or it.skip), allowed)
+        for it in _checks_with_vm(job)
+    ]
     is_needed = any(is_due(it, record) for it in with_vm)
     place = f"{filesystem.mount}/{NAME}" if (filesystem := home(spec)) else ""
     vm = _check(VM, "Start of the test's VM", checks.create_vm, f"create {NAME}, 32MiB, in {place}")
     return [
         _check(PLAN, "Empty plan", checks.empty_plan, "compare the cluster with the pillar"),
-        _permitted(_maintenance(job, trial), allowed),
+        _skip_unless_allowed(_maintenance_check(job, trial), allowed),
         replace(vm, skip="" if is_needed else no_home or "no check needs it"),
         *with_vm,
         _check(CLEAN_UP, "Clean-up", checks.clean_up, f"delete {NAME} and its backups"),
@@ -70,14 +74,18 @@ def _check(name: str, title: str, act: Callable[[Trial], Found], text: str) -> C
     return Check(name, title, act, Plan((Change(Action.RUN, f"check:{name}", None, text),)))
 
 
-def _permitted(check: Check, allowed: Allowance) -> Check:
+def _skip_unless_allowed(check: Check, allowed: Allowance) -> Check:
     if check.skip or all(map(allowed.covers, check.plan.changes)):
         return check
     return replace(check, skip=_NOT_PERMITTED)
 
 
-def _maintenance(job: Job, trial: Trial) -> Check:
-    """It comes before the test's VM, which its backup of the configuration would otherwise keep."""
+def _maintenance_check(job: Job, trial: Trial) -> Check:
+    """Return the check that puts a host into maintenance and brings it back.
+
+    It runs before the test's VM is created. Otherwise the configuration backup that precedes a
+    maintenance would contain that VM.
+    """
     node, todo = trial.record.maintenance, Plan()
     if job.cluster.node(node):  # an earlier run has moved its VMs away, and they may return
         restarts = trial.record.restarts
@@ -97,7 +105,7 @@ def _maintenance(job: Job, trial: Trial) -> Check:
     )
 
 
-def _with_vm(job: Job) -> Iterator[Check]:
+def _checks_with_vm(job: Job) -> Iterator[Check]:
     spec = job.cluster
     alone = _ONE_HOST if len(spec.nodes) < 2 else ""
     unprepared = (
@@ -112,18 +120,21 @@ def _with_vm(job: Job) -> Iterator[Check]:
     no_place = "" if spec.vm_backups.directory else "the pillar has no vm_backups.directory"
     yield replace(backup, skip=no_place, is_basic=False)
     for node in (it.name for it in spec.nodes):
-        todo = _fault(job, f"fencing-{node}", f"fence {node}: it loses power and reboots")
+        todo = _fault_plan(job, f"fencing-{node}", f"fence {node}: it loses power and reboots")
         act = partial(checks.fence, node=node)
         yield Check(f"fencing-{node}", f"Fencing of {node}", act, todo, alone, fences=True)
     for name, title in _DRILLS.items():
         faults = ", ".join(it.fault for it in scenarios.all_of(spec)[name].steps if it.fault)
-        todo = _fault(job, name, f"run the drill with {faults}, which may fence a host")
-        why = alone or _lacking(spec, name) or _stopped(job)
+        todo = _fault_plan(job, name, f"run the drill with {faults}, which may fence a host")
+        why = alone or _unmet_requirements(spec, name) or _stopped_vms_reason(job)
         yield Check(name, title, partial(checks.drill, name=name), todo, why, fences=True)
 
 
-def _fault(job: Job, name: str, text: str) -> Plan:
-    """Each fencing moves VMs, so a fault names no single VM, and needs the permission for all."""
+def _fault_plan(job: Job, name: str, text: str) -> Plan:
+    """Return the preview of a check that may fence a host, with the impact on every VM.
+
+    Each fencing moves VMs, so the change names no single VM, and needs the permission for all.
+    """
     pins = job.cluster.pins
     impact = (
         f"{vm} is down while {pins[vm]} reboots"
@@ -134,12 +145,12 @@ def _fault(job: Job, name: str, text: str) -> Plan:
     return Plan((Change(Action.RUN, f"check:{name}", None, text, _RESTART),), impact=tuple(impact))
 
 
-def _lacking(spec: ClusterSpec, name: str) -> str:
+def _unmet_requirements(spec: ClusterSpec, name: str) -> str:
     drill = scenarios.all_of(spec)[name]
-    needs = tuple(need for need in drill.needs if need != "vm")  # the test brings one
+    needs = tuple(need for need in drill.needs if need != "vm")  # the test has its own VM
     return "; ".join(scenarios.lacking(spec, replace(drill, needs=needs)))
 
 
-def _stopped(job: Job) -> str:
+def _stopped_vms_reason(job: Job) -> str:
     vms = [vm.name for vm in job.cluster.vms if job.snapshot.is_stopped(vm.resource)]
     return f"a drill needs all VMs running, but these are stopped: {', '.join(vms)}" if vms else ""

@@ -1,4 +1,4 @@
-"""The record of an acceptance test without the names of its site."""
+"""Anonymizing the record of an acceptance test: removing the names and addresses of the site."""
 
 from __future__ import annotations
 
@@ -17,13 +17,17 @@ from kvmha.stack.pillar.document import texts_in
 LEFT_OUT = "[...]"
 _TOKEN = re.compile(r"""([(\["'{]*)(\S+?)([)\]"'},.:;]*)(?=\s|$)""")
 _PLAIN = re.compile(r"[A-Za-z][a-z]*(?:'s)?|\d{1,3}|VMs?|SBD|DLM|CIB|QEMU|SELinux|--?[a-z]+")
-_STANDS_IN = re.compile(r"(?:CLUSTER|DISK|SERVER|MAIL|VM|ADDRESS|NODE)\d*|URL|MAC")
+_PLACEHOLDER = re.compile(r"(?:CLUSTER|DISK|SERVER|MAIL|VM|ADDRESS|NODE)\d*|URL|MAC")
 _OURS = re.compile(rf"{NAME}|salt-run|stonith_admin|(?:kvmha|fencing)\.(?:status|plan|deploy)")
 
 
 @immutable
 class Disguise:
-    """``names`` are replaced everywhere. The ``words`` of the site are left out of errors."""
+    """An anonymizer for the record of an acceptance test.
+
+    ``names`` maps each known name to its placeholder. ``words`` are the words of the pillar and of
+    the site's names; they are removed from error messages.
+    """
 
     names: Mapping[str, str]
     words: frozenset[str]
@@ -36,7 +40,7 @@ class Disguise:
         vms: Iterable[str],
         others: Iterable[str],
     ) -> Disguise:
-        """Return the disguise of a pillar, of the ``vms`` that run, and of ``others`` names."""
+        """Build the anonymizer from the pillar, the running ``vms``, and ``others``: more names."""
         names = dict(names_of(spec))
         unlisted = sorted(set(vms) - {*names, NAME})
         names |= {vm: f"VM{number}" for number, vm in enumerate(unlisted, len(spec.vms) + 1)}
@@ -45,7 +49,7 @@ class Disguise:
         return cls(names | {NAME: NAME}, frozenset(re.findall(r"[a-z]+|\d{3,}", text)))
 
     def record(self, record: AcceptanceRecord) -> AcceptanceRecord:
-        """Return ``record`` with all that a page shows disguised."""
+        """Return ``record`` with every field that the result page shows anonymized."""
         return replace(
             record,
             cluster="CLUSTER",
@@ -55,16 +59,19 @@ class Disguise:
         )
 
     def text(self, text: str) -> str:
-        """Return a text of the test itself, which can only have known names and addresses."""
+        """Replace the known names and addresses in a text that the test itself has written."""
         return anonymized(text, self.names)
 
     def error(self, text: str) -> str:
-        """Return the plain words of an error. Any other part could be a name that nobody listed."""
+        """Anonymize an error message by keeping only ordinary words and placeholders.
+
+        Any other part could be a name that is not in ``names``.
+        """
 
         def kept(match: re.Match[str]) -> str:
             before, word, after = match.groups()
             is_plain = _PLAIN.fullmatch(word) and self.words.isdisjoint(_parts(word))
-            is_safe = is_plain or _STANDS_IN.fullmatch(word) or _OURS.fullmatch(word)
+            is_safe = is_plain or _PLACEHOLDER.fullmatch(word) or _OURS.fullmatch(word)
             return f"{before}{word if is_safe else LEFT_OUT}{after}"
 
         return _TOKEN.sub(kept, self.text(text))

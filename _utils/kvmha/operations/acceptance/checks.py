@@ -34,18 +34,21 @@ from kvmha.operations.vm.snapshot import on_master as snapshots
 from kvmha.stack.pillar.acceptance_vm import NAME, with_acceptance_vm
 
 TITLE = "an acceptance test"
-REASON = "acceptance"  # of its standby; an administrator's maintenance replaces it
+REASON = "acceptance"  # for the test's standby; an administrator's maintenance replaces it
 _SNAPSHOT = "acceptance"
 _SHOWN = 5  # lines of a plan
 
 
 class Interrupted(Exception):
-    """A drill has healed the cluster after a signal. That is no verdict."""
+    """Raised when a signal has interrupted a drill, which then repaired the cluster.
+
+    The check has neither passed nor failed.
+    """
 
 
 @immutable
 class Found:
-    """What a check has measured. A drill that has an ``error`` still has ``downtimes``."""
+    """The measurements of one check, or its ``error``. A failed drill has ``downtimes``, too."""
 
     detail: str = ""
     downtimes: Mapping[str, float] = field(default_factory=dict)
@@ -54,29 +57,29 @@ class Found:
 
 @dataclass
 class Trial:
-    """One run on ``cluster``, as the user's pillar describes it."""
+    """The state of one acceptance test run. ``cluster`` is the pillar without the test's VM."""
 
     master: Master
     cluster: ClusterSpec
     record: AcceptanceRecord
 
     def note(self, **changes: Any) -> None:
-        """Change the record, also on the disk."""
+        """Update fields of the test's record, and save it to disk."""
         self.record = replace(self.record, **changes)
         self.master.keep(self.cluster, FILE, self.record)
 
     def plain(self) -> Master:
-        """Return the master for one job, which knows nothing of the jobs before it."""
+        """Return a copy of the master for one job, without the state of earlier jobs."""
         return replace(self.master, run=Run(began=self.master.run.began))
 
     def with_vm(self) -> Master:
-        """Return the same, with the test's VM in its document."""
+        """Return a copy of the master for one job, with the test's VM added to the pillar."""
         document = with_acceptance_vm(self.master.document(None), self.cluster)
         return replace(self.plain(), pillar={**self.master.pillar, DOCUMENT: document})
 
 
 def plan_problems(master: Master) -> list[str]:
-    """Return why the cluster is not healthy and deployed as the pillar describes it."""
+    """Return the cluster's health problems, and its differences from the pillar."""
     plan = planner.plan(master)
     lines = [*plan["problems"], *plan["health"]]
     lines += [
@@ -93,7 +96,7 @@ def plan_problems(master: Master) -> list[str]:
 
 
 def empty_plan(trial: Trial) -> Found:
-    """Check that a deployment has nothing to do."""
+    """Check that the cluster is healthy, and that a deployment would change nothing."""
     return Found(error="\n".join(plan_problems(trial.plain())))
 
 
@@ -123,7 +126,10 @@ def _end_maintenance(trial: Trial) -> None:
 
 
 def traces(job: Job) -> dict[str, on_node.Traces]:
-    """Return what has the VM's name on the nodes that can tell; Refused if it is not the test's."""
+    """Return, for each responding node, the objects that have the name of the test's VM.
+
+    Raises Refused if one of them was not created by an acceptance test.
+    """
     answers = job.nodes.try_each(job.nodes.minions, on_node.traces)
     seen = {node: it for node, it in answers.items() if not isinstance(it, Unknown)}
     on_node.refuse_foreign(seen)
@@ -133,7 +139,7 @@ def traces(job: Job) -> dict[str, on_node.Traces]:
 def create_vm(trial: Trial) -> Found:
     """Create the test's VM, and wait for its guest."""
     job = Job.begin(trial.with_vm(), TITLE, test=False, needs=BASIC)
-    # All must answer: Pacemaker's agent would undefine a domain of that name on any of them.
+    # All nodes must respond: Pacemaker's agent would undefine a domain of that name on any node.
     on_node.refuse_foreign(job.ask_each(job.nodes.minions, on_node.traces))
     job.ask(job.leader(), on_node.create)
     _await_guest(trial)
@@ -141,7 +147,7 @@ def create_vm(trial: Trial) -> Found:
 
 
 def migrate(trial: Trial) -> Found:
-    """Migrate the VM from each host to each other host. The job refuses a move that restarts it."""
+    """Migrate the test's VM live between every pair of hosts, in both directions."""
     names = [node.name for node in trial.cluster.nodes]
     for node in route(names):
         move.apply(trial.with_vm(), [NAME], to=node, confirm="", test=False)
@@ -150,7 +156,7 @@ def migrate(trial: Trial) -> Found:
 
 
 def route(names: Sequence[str]) -> Iterator[str]:
-    """Yield hosts so that each follows each other one."""
+    """Yield a sequence of hosts that covers every pair of hosts in both directions."""
     for place, first in enumerate(names[:-1]):
         yield first
         for other in names[place + 1 :]:
@@ -167,7 +173,7 @@ def snapshot(trial: Trial) -> Found:
 
 
 def back_up(trial: Trial) -> Found:
-    """Back the VM up, and boot that backup."""
+    """Back up the test's VM, and check that the backup boots."""
     if _backups(trial):
         hint = f"salt-run kvmha.vm_backups {NAME}, then salt-run kvmha.delete_backup"
         raise Refused(f"there are backups of {NAME} that this test has not made", hint=hint)
@@ -182,7 +188,7 @@ def _backups(trial: Trial) -> list[str]:
 
 
 def fence(trial: Trial, node: str) -> Found:
-    """Move the VM to ``node``, fence that, and wait until it is back."""
+    """Move the test's VM to ``node``, fence that node, and wait until it has rejoined."""
     _put_on(trial, node)
     try:
         done = failover_test.on_request(trial.with_vm(), confirm=trial.cluster.cluster.name)
@@ -198,10 +204,10 @@ def fence(trial: Trial, node: str) -> Found:
 
 
 def drill(trial: Trial, name: str) -> Found:
-    """Run the drill ``name``, with the VM on the host that has the fewest others."""
+    """Run the drill ``name``, with the test's VM on the host that has the fewest other VMs."""
     job = Job.begin(trial.plain(), TITLE, test=False, needs=BASIC)
     _put_on(trial, least_used(job))
-    # The first check has compared all. With one more VM, the pillar can imply other timeouts.
+    # No drift check: the first check did that, and the test's VM can change derived timeouts.
     answer = drills.run(trial.with_vm(), name, confirm=trial.cluster.cluster.name, drift=False)
     if not (record := answer.get("record")):
         raise Refused("\n".join([f"the drill {name} was refused:", *answer["problems"]]))
@@ -230,7 +236,10 @@ def least_used(job: Job) -> str:
 
 
 def _put_on(trial: Trial, node: str) -> None:
-    """The confirmation permits a restart of the test's VM, and of no other."""
+    """Move the test's VM to ``node``, and wait until the cluster is healthy.
+
+    The move may restart this VM, but no other.
+    """
     move.apply(trial.with_vm(), [NAME], to=node, confirm=NAME, test=False)
     master, limit = trial.with_vm(), trial.cluster.deadlines.resources.total_seconds()
     master.wait(lambda: "\n".join(validate(master)), timeout=limit, interval=2)
@@ -246,17 +255,17 @@ def _await_guest(trial: Trial) -> None:
 
 
 def recover(trial: Trial, earlier: AcceptanceRecord | None) -> None:
-    """Undo what the ``earlier`` run has left. A host that it has fenced gets the time to return."""
+    """Clean up after the ``earlier`` run, and give a host that it fenced time to rejoin."""
     was_killed = bool(earlier and not earlier.is_finished)
     _end_maintenance(trial)
     if was_killed:
-        _settle(trial, "storage")
+        _wait_for_gate(trial, "storage")
     clean_up(trial)
     if was_killed:
-        _settle(trial, "vms")
+        _wait_for_gate(trial, "vms")
 
 
-def _settle(trial: Trial, gate: str) -> None:
+def _wait_for_gate(trial: Trial, gate: str) -> None:
     with suppress(TimedOut):  # the first check names the problems
         Job.begin(trial.plain(), TITLE, test=False).wait(gate)
 

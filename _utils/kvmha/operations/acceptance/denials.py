@@ -1,4 +1,4 @@
-"""The denials of SELinux in this host's audit log."""
+"""Reading SELinux denials from this host's audit log."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from kvmha.operations.acceptance.record import Audit, Denial
 from kvmha.stack.vms.libvirt import selinux
 
 LOG = Path("/var/log/audit/audit.log")
-_MOST = 50  # kinds of denial for each host
+_MAX_KINDS = 50  # kinds of denial for each host
 _DENIAL = re.compile(
     r"type=(?:USER_)?AVC msg=audit\((\d+)\.\d+:\d+\):.*?avc: +denied +\{ ([\w ]+) \}"
     r".* scontext=\w+:\w+:(\w+)\S* tcontext=\w+:\w+:(\w+)\S* tclass=(\w+)"
@@ -20,7 +20,7 @@ _DENIAL = re.compile(
 
 
 def audit(since: float) -> Audit:
-    """Return the denials from the time ``since`` on, also those in rotated logs."""
+    """Return the SELinux mode, and the denials since the time ``since``, rotated logs included."""
     if not selinux.is_enabled():
         return Audit("disabled")
     mode = "enforcing" if selinux.is_enforcing() else "permissive"
@@ -34,7 +34,7 @@ def denials_in(lines: Iterable[str], since: float) -> tuple[Denial, ...]:
     """Return each kind of denial in the ``lines`` of an audit log, the most frequent first."""
     found = filter(None, map(_DENIAL.search, lines))
     counts = Counter((it[3], it[4], it[5], it[2]) for it in found if int(it[1]) >= int(since))
-    return tuple(Denial(*kind, count) for kind, count in counts.most_common(_MOST))
+    return tuple(Denial(*kind, count) for kind, count in counts.most_common(_MAX_KINDS))
 
 
 def _lines(since: float) -> Iterator[str]:

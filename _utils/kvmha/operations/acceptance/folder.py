@@ -1,4 +1,7 @@
-"""The directory of the test's VM. It appears and vanishes with its marker, by one rename."""
+"""The directory of the test's VM.
+
+It contains a marker file, and is created and removed atomically, by a rename.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ _HIDDEN = f".{NAME}.unused"
 
 
 def found(spec: ClusterSpec) -> dict[str, bool]:
-    """Return each directory with the VM's name that is seen here, and whether a test made it."""
+    """Map each existing directory with the test VM's name to whether a test created it."""
     paths = (Path(mount, NAME) for mount in _mounts(spec))
     return {
         str(path): not path.is_symlink() and (path / MARKER).is_file()
@@ -28,7 +31,7 @@ def found(spec: ClusterSpec) -> dict[str, bool]:
 
 
 def make(mount: str) -> None:
-    """Create the directory with the guest's disk."""
+    """Create the directory of the test's VM under ``mount``, with the guest's disk image."""
     draft = Path(mount, _HIDDEN)
     files.remove_folder(draft)
     files.make_folder(draft)

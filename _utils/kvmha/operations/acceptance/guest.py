@@ -1,4 +1,4 @@
-"""The guest of the test's VM: a boot sector that counts, on its disk and on its serial line.
+"""The guest of the test's VM: a boot sector that writes a counter to its disk and serial port.
 
 The source of the machine code is ``lab/guest.py``, which hosts do not get. A test compares the two.
 """

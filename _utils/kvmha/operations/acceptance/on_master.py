@@ -38,8 +38,8 @@ from kvmha.operations.acceptance.record import (
 from kvmha.stack.pillar.acceptance_vm import NAME, is_listed
 from kvmha.stack.pillar.document import secrets_of, texts_in
 
-_CONTINUED_WITHIN = 7 * 24 * 3600  # seconds; older passes say too little about today's hosts
-_LONGEST = 2000  # characters of an error
+_CONTINUED_WITHIN = 7 * 24 * 3600  # seconds; older results may not hold for the hosts any more
+_MAX_ERROR_LENGTH = 2000  # characters of an error
 
 
 def apply(
@@ -50,7 +50,7 @@ def apply(
     allow: AllowanceLike = "",
     again: bool = False,
 ) -> dict[str, Any]:
-    """Return the preview as a plan, or the result; see ``salt-run kvmha.acceptance_test``."""
+    """Run or preview the acceptance test; see ``salt-run kvmha.acceptance_test``."""
     cluster = master.cluster(None)[1]
     if is_listed(cluster):
         hint = "rename that VM, see docs/how-to/rename-vm.md"
@@ -72,10 +72,10 @@ def _check(trial: Trial, left: Plan, *, test: bool) -> None:
 
 
 def _plan(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[str, Any]) -> Work:
-    """Return the whole test as one step, which fills ``answer``."""
+    """Return the whole test as one step, which writes its result into ``answer``."""
     earlier = job.master.record(job.cluster, FILE, AcceptanceRecord)
     trial = Trial(job.master, job.cluster, _record(job, earlier, again=again))
-    left = _left(job, trial.record)
+    left = _leftover_cleanup(job, trial.record)
     _check(trial, left, test=test)
     with attendant.present(attendant.Attendant()):
         listed = agenda(job, trial, allowed)
@@ -92,12 +92,12 @@ def _plan(job: Job, allowed: Allowance, again: bool, test: bool, answer: dict[st
         [JobStep(replace(todo, impact=tuple(dict.fromkeys(todo.impact))), act)],
         confirm=job.cluster.cluster.name,
         effect=f"runs the acceptance test{', which fences hosts' if is_fencing else ''}",
-        notes=[_why_not(it, trial.record) for it in listed if it not in due],
+        notes=[_skip_note(it, trial.record) for it in listed if it not in due],
     )
 
 
 def _record(job: Job, earlier: AcceptanceRecord | None, *, again: bool) -> AcceptanceRecord:
-    """Return the record to continue, or a new one that inherits what is left to undo."""
+    """Return the earlier record to continue, or a new one that inherits its pending cleanup."""
     now = job.master.world.now()
     new = AcceptanceRecord(job.cluster.cluster.name, job.pillar, kvmha.__version__, now)
     if not earlier:
@@ -116,8 +116,8 @@ def _record(job: Job, earlier: AcceptanceRecord | None, *, again: bool) -> Accep
     )
 
 
-def _left(job: Job, record: AcceptanceRecord) -> Plan:
-    """Return the removal of all that an earlier run has left."""
+def _leftover_cleanup(job: Job, record: AcceptanceRecord) -> Plan:
+    """Return the plan that removes an earlier run's maintenance, VM and backups."""
     texts = []
     if record.maintenance:
         restarts = f", which may restart {', '.join(record.restarts)}" if record.restarts else ""
@@ -129,7 +129,7 @@ def _left(job: Job, record: AcceptanceRecord) -> Plan:
     return Plan(tuple(Change(Action.RUN, "earlier test", None, text) for text in texts))
 
 
-def _why_not(check: Check, record: AcceptanceRecord) -> str:
+def _skip_note(check: Check, record: AcceptanceRecord) -> str:
     earlier = record.result(check.name)
     if earlier and earlier.verdict == PASSED:
         return f"{earlier.title}: passed at {utc(earlier.time)}; again=True repeats it"
@@ -142,7 +142,7 @@ def _perform(
     job: Job, trial: Trial, listed: Sequence[Check], earlier: AcceptanceRecord | None
 ) -> dict[str, Any]:
     due = [it for it in listed if is_due(it, trial.record)]
-    results = tuple(_at_start(it, trial.record, is_due=it in due) for it in listed)
+    results = tuple(_initial_result(it, trial.record, is_due=it in due) for it in listed)
     trial.note(results=results, is_finished=False, versions={}, audits={})
     _write_pages(job, trial.record)
     checks.recover(trial, earlier)
@@ -150,7 +150,7 @@ def _perform(
     for check in due:
         if has_failed and check.name != CLEAN_UP:
             continue
-        lock.acquire(trial.master, trial.cluster, TITLE)  # a task has unlocked it
+        lock.acquire(trial.master, trial.cluster, TITLE)  # a VM task releases the lock
         result = _run(trial, check)
         results = tuple(result if it.name == check.name else it for it in trial.record.results)
         trial.note(results=results)
@@ -168,8 +168,11 @@ def _perform(
     }
 
 
-def _at_start(check: Check, record: AcceptanceRecord, *, is_due: bool) -> Result:
-    """A pass stays unless the check is repeated. A failure stays until the check has passed."""
+def _initial_result(check: Check, record: AcceptanceRecord, *, is_due: bool) -> Result:
+    """Return the result that ``check`` has at the start of a run.
+
+    An earlier pass is kept unless the check is repeated. A failure is kept until the check passes.
+    """
     earlier = record.result(check.name)
     if earlier and (earlier.verdict == FAILED or (earlier.verdict == PASSED and not is_due)):
         return earlier
@@ -191,13 +194,13 @@ def _run(trial: Trial, check: Check) -> Result:
     if received or not found:  # a signal can look like a failure, after which the test would go on
         raise KvmhaError("interrupted by a signal")
     verdict, error_text = FAILED if found.error else PASSED, _without_secrets(master, found.error)
-    master.progress(": ".join([f"  {verdict}", *error_text[:_LONGEST].splitlines()[:1]]))
+    master.progress(": ".join([f"  {verdict}", *error_text[:_MAX_ERROR_LENGTH].splitlines()[:1]]))
     return Result(
         check.name,
         check.title,
         verdict,
         found.detail,
-        error_text[:_LONGEST],
+        error_text[:_MAX_ERROR_LENGTH],
         master.world.now(),
         round(master.world.clock() - began, 1),
         found.downtimes,
@@ -213,7 +216,7 @@ def _without_secrets(master: Master, text: str) -> str:
 
 
 def _facts(nodes: Nodes, since: float) -> dict[str, Any]:
-    """Return the ``versions`` and ``audits`` of a record."""
+    """Collect the nodes' software ``versions`` and SELinux ``audits`` for the record."""
 
     def parse(_node: str, response: Any) -> Mapping[str, Any] | Unknown:
         return response if isinstance(response, Mapping) else Unknown("invalid response")
@@ -232,7 +235,7 @@ def _facts(nodes: Nodes, since: float) -> dict[str, Any]:
 
 
 def _write_pages(job: Job, record: AcceptanceRecord) -> dict[str, str]:
-    """Write the page with names and the one without; return their paths."""
+    """Write the HTML result page and an anonymized copy; return their paths."""
     master, snapshot = job.master, job.snapshot
     folder = Path(master.opts["cachedir"], "kvmha", "acceptance", job.cluster.cluster.first_name)
     name = utc(record.began, "acceptance-%Y%m%dT%H%M%SZ")

@@ -1,4 +1,4 @@
-"""Creating and removing the test's VM. Neither touches anything that a test has not made."""
+"""Creating and removing the test's VM on a node. Objects that no test created are left alone."""
 
 from __future__ import annotations
 
@@ -30,10 +30,10 @@ _RENAME = "the test needs this name: rename or remove what has it"
 
 @immutable
 class Traces:
-    """All that has the VM's name on one node.
+    """The directories, Pacemaker resource and libvirt domain with the test VM's name on one node.
 
-    ``folders`` tell whether a test made them. ``config`` is the XML file of the resource, if there
-    is a resource.
+    ``folders`` maps each path to whether a test created it. ``config`` is the resource's domain XML
+    file, or None without a resource.
     """
 
     folders: Mapping[str, bool] = field(default_factory=dict)
@@ -42,7 +42,7 @@ class Traces:
 
 
 def refuse_foreign(seen: Mapping[str, Traces]) -> None:
-    """Raise Refused unless all traces that the nodes have ``seen`` are those of a test."""
+    """Raise Refused if an object with the test VM's name was not created by a test."""
     folders = {path: is_own for it in seen.values() for path, is_own in it.folders.items()}
     own = [f"{path}/{NAME}.xml" for path, is_own in folders.items() if is_own]
     configs = {it.config for it in seen.values() if it.config is not None}
@@ -67,7 +67,7 @@ def traces(here: NodeContext) -> Traces:
 
 @acts
 def create(here: NodeContext) -> None:
-    """Create and start the VM. Of the CIB, only its own resource and constraints are written."""
+    """Create and start the test's VM. Only its resource and constraints change in the CIB."""
     minion, home = here.minion, here.cluster.filesystem_of(here.vm(NAME))
     if not home or not host.type_at(home.mount):
         raise KvmhaError(f"the filesystem for {NAME} is not mounted", hint="salt-run kvmha.status")
@@ -76,7 +76,7 @@ def create(here: NodeContext) -> None:
     folder.make(home.mount)
     handlers.domain.Domain(StepContext.of(minion), NAME).apply_guarded()
     desired = of_one_vm(minion.pillar, minion.grains, here.cluster, NAME)
-    # The number of VMs can enter the timeouts of the others.
+    # Leave other objects alone: their timeouts can depend on the number of VMs.
     for other in desired.tree.xpath("*/*[not(@* = $id)]", id=RESOURCE):
         other.getparent().remove(other)
     apply.apply(here.runner, desired, allow=Disruption.RELOAD, on_progress=here.tell)
@@ -85,7 +85,7 @@ def create(here: NodeContext) -> None:
 
 @acts
 def remove(here: NodeContext) -> None:
-    """Stop the VM, take it out of the cluster, and delete its files, as far as it has any."""
+    """Stop the test's VM, remove its resource, and delete its files, if they exist."""
     if is_listed(here.cluster):
         raise Refused(f"the pillar has a VM {NAME}", hint=_RENAME)
     seen = traces(here)
@@ -108,5 +108,5 @@ def _remove_resource(here: NodeContext) -> None:
 
 @looks
 def audit(_minion: Minion, since: float) -> Audit:
-    """Return the denials of SELinux from the time ``since`` on."""
+    """Return this host's SELinux mode, and its denials since the time ``since``."""
     return denials.audit(since)

@@ -1,4 +1,4 @@
-"""The result of an acceptance test, as one page and as lines for a terminal."""
+"""The result of an acceptance test, as an HTML page and as text for a terminal."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def summary(record: AcceptanceRecord) -> str:
 
 
 def html(record: AcceptanceRecord) -> str:
-    """Return the page. It has no diagram, and so needs no drawsvg."""
+    """Return the result as an HTML page. It has no diagram, and so does not need drawsvg."""
     is_partial = record.verdict == PASSED and record.count(SKIPPED)
     denials = [(node, it) for node, audit in record.audits.items() for it in audit.denials]
     return filled(
@@ -106,7 +106,7 @@ def _row(*cells: str) -> dict[str, Any]:
 
 
 def text(answer: Mapping[str, Any]) -> str:
-    """Return the answer of a run for people."""
+    """Format the result of ``kvmha.acceptance_test`` for a terminal."""
     results = [serialize.from_dict(Result, it) for it in answer["checks"]]
     count = sum(it["count"] for audit in answer["selinux"].values() for it in audit["denials"])
     denials = [f"SELinux denials: {count}, see the page"] if count else []

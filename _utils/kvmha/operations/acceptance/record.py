@@ -1,4 +1,4 @@
-"""What an acceptance test has found so far, and what it has to undo."""
+"""The saved state of an acceptance test: its results so far, and its pending cleanup."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ UNFINISHED = "unfinished"
 
 @immutable
 class Result:
-    """The verdict of one check, which ended at ``time``.
+    """The result of one check, which ended at ``time``.
 
-    ``detail`` is a text of this job. ``error`` quotes others, and so may name anything of the site.
-    ``downtimes`` are seconds by VM or address.
+    ``detail`` is written by the test itself. ``error`` quotes other jobs and programs, and so may
+    contain any name of the site. ``downtimes`` are seconds by VM or IP address.
     """
 
     name: str
@@ -32,7 +32,7 @@ class Result:
 
 @immutable
 class Denial:
-    """An access that SELinux denied ``count`` times. It has types, but no path."""
+    """An access that SELinux denied ``count`` times, described by SELinux types, without a path."""
 
     source: str
     target: str
@@ -52,10 +52,11 @@ class Audit:
 
 @immutable
 class AcceptanceRecord:
-    """One test, with all the runs that continued it. ``pillar`` is the digest that it tested.
+    """The saved state of one acceptance test, which later runs can continue.
 
-    ``maintenance`` is the host that the test has taken out of service, with the VMs that this
-    ``restarts``. It ``has_backups`` from just before the first until they are deleted.
+    ``pillar`` is the digest of the tested pillar. ``maintenance`` is the host that the test has
+    taken out of service, and ``restarts`` are the VMs that this restarts. ``has_backups`` is set
+    from just before the first backup until the backups are deleted.
     """
 
     cluster: str

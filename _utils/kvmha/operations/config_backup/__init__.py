@@ -1,1 +1,1 @@
-"""Backups of what describes a cluster: taking, comparing and restoring them."""
+"""Backups of the cluster's configuration: taking, comparing and restoring them."""

@@ -1,4 +1,4 @@
-"""The metadata of a volume group: reading it, and bringing back volumes that were removed."""
+"""Backing up a volume group's LVM metadata, and restoring removed logical volumes from it."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.stack.storage.lvm import format_conf as lvm_conf
 
-# Lines that say when and where vgcfgbackup ran; those about volumes are indented.
+# Lines that record when and where vgcfgbackup ran; those about volumes are indented.
 _OF_THE_RUN = re.compile(r"^(# Generated|description|creation_).*\n", re.MULTILINE)
 _INCIDENTAL = ("/seqno", "/device")  # a counter of writes, and the kernel's name on one node
 
 
 def read(runner: Runner, group: str) -> str | None:
-    """Return the metadata as vgcfgbackup(8) writes it; None without the group."""
+    """Return the metadata of ``group`` as vgcfgbackup(8) writes it; None if that fails."""
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:
         path = f"{folder}/metadata"
         runner.attempt(["vgcfgbackup", "--readonly", "--file", path, group], timeout=30)
@@ -25,7 +25,10 @@ def read(runner: Runner, group: str) -> str | None:
 
 
 def plan(runner: Runner, group: str, saved: str) -> Plan:
-    """Return the volumes that ``saved`` brings back; only a note if it changes anything else."""
+    """Plan to recreate the removed logical volumes from the ``saved`` metadata.
+
+    If the metadata differs in any other way, the plan has only a note.
+    """
     current, old = _settings(read(runner, group) or ""), _settings(saved)
     lost = sorted(_volumes(old) - _volumes(current))
     kept = {path: value for path, value in old.items() if _volume(path) not in lost}
@@ -40,7 +43,7 @@ def plan(runner: Runner, group: str, saved: str) -> Plan:
 
 
 def apply(runner: Runner, group: str, saved: str) -> None:
-    """Do what ``plan`` says. Volumes that are active keep their extents, so they run on."""
+    """Restore removed volumes with vgcfgrestore. Active ones keep their extents and stay up."""
     if not plan(runner, group, saved):
         return
     with tempfile.TemporaryDirectory(prefix="kvmha-") as folder:

@@ -1,4 +1,4 @@
-"""What a backup holds: texts by names such as ``cib``, ``domain/web1``, ``authkey/ha-host1``."""
+"""The objects in a configuration backup: texts with names such as ``cib`` or ``domain/web1``."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ Objects = Mapping[str, str]
 
 OF_NODE = ("corosync.conf", "authkey", "sbd", "cluster.conf")  # followed by the node's name
 OF_VM = ("domain", "disks.json")  # followed by the VM's
-# What is kept and compared, but never written back, and what to do with it.
+# Kinds of object that are saved and compared but never restored, with advice for the user.
 BY_HAND = {
     "pillar": "edit the pillar, or the next deployment applies it again",
     "sbd-header": "a deployment writes the header that the pillar describes",
@@ -34,12 +34,15 @@ _OWNER = re.compile(r"\w[\w.:@+-]*")
 
 
 def kind_of(name: str) -> str:
-    """Return the first part of an object's name."""
+    """Return the part of an object's name before the slash: ``domain`` for ``domain/web1``."""
     return name.partition("/")[0]
 
 
 def may_come_from(node: str, name: str) -> bool:
-    """Tell whether ``node`` may supply the object ``name``, which is a path once it is unpacked."""
+    """Return True if ``node`` may supply a backup object called ``name``.
+
+    The name must be checked, because it becomes a file path when the backup is unpacked.
+    """
     kind, _, owner = name.partition("/")
     if kind in OF_NODE:
         return owner == node
@@ -48,7 +51,7 @@ def may_come_from(node: str, name: str) -> bool:
 
 
 def select(objects: Objects, only: str) -> dict[str, str]:
-    """Return the objects that ``only`` names: one, or all of a kind; all where it is empty."""
+    """Filter a backup's objects by ``only``: one name, one kind, or empty for all."""
     wanted = "cib" if only.removeprefix("cib/") not in ("", only) else only
     selected = {name: text for name, text in objects.items() if wanted in ("", name, kind_of(name))}
     if not selected:
@@ -57,7 +60,7 @@ def select(objects: Objects, only: str) -> dict[str, str]:
 
 
 def plain(name: str, text: str) -> str:
-    """Return an object as its own tools read it: a CIB without our marks on its passwords."""
+    """Return a backup object in its native format: the CIB loses kvmha's password markers."""
     if name != "cib":
         return text
     configuration = xml_text.parse(text, name)
@@ -66,7 +69,7 @@ def plain(name: str, text: str) -> str:
 
 
 def diff(old: Objects, new: Objects) -> list[Change]:
-    """Return what differs between two backups, value by value; secrets are hidden."""
+    """Return the differences between two backups, value by value; secrets are hidden."""
     return [
         change
         for name in sorted({*old, *new})
@@ -75,16 +78,16 @@ def diff(old: Objects, new: Objects) -> list[Change]:
 
 
 def of_object(name: str, old: str | None, new: str | None) -> list[Change]:
-    """Return what differs between two texts of the object ``name``; None is a missing one."""
+    """Return the differences between two versions of a backup object; None means absent."""
     if old == new:
         return []
     if old is not None and new is not None and kind_of(name) != "authkey":
         with suppress(KvmhaError, ValueError):  # one of them is damaged
             return list(_parsed(name, old, new))
-    return [Change.between(name, _whole(name, old), _whole(name, new))]
+    return [Change.between(name, _summary(name, old), _summary(name, new))]
 
 
-def _whole(name: str, text: str | None) -> str | None:
+def _summary(name: str, text: str | None) -> str | None:
     if text is None:
         return None
     data = text.encode(errors="surrogateescape")

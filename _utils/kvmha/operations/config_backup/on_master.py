@@ -1,4 +1,4 @@
-"""Backups on the master: taking, listing, comparing and unpacking them."""
+"""Configuration backups on the master: taking, listing, comparing and unpacking them."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ def has_backups(master: Master, cluster: ClusterSpec) -> bool:
 
 
 def store_of(master: Master, cluster: ClusterSpec | None = None) -> Store:
-    """Return the backups of ``cluster``, by default the master's."""
+    """Return the store with the configuration backups of ``cluster``, by default the pillar's."""
     folder = master.folder_of(cluster or master.cluster(None)[1]) / _FOLDER
     return Store(folder, Keys.of_master(master.opts), master.opts.get("user", ""))
 
 
 def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
-    """Return all objects as they are now, and a line for each that could not be read."""
+    """Read the current configuration from the nodes; return its objects, and the read errors."""
     pillar, cluster = master.cluster(None)
     nodes, parts, gaps = Nodes.of(master, pillar, cluster), [], []
     answers = nodes.try_each(master.in_service(cluster), on_node.sealed_objects)
@@ -57,7 +57,7 @@ def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
 
 
 def _unsealed(nodes: Nodes, keys: Keys, node: str, sealed: str) -> reading.Collected | Unknown:
-    """Return the part of ``node``, with only the objects that it may speak for."""
+    """Decrypt the response of ``node``, and drop the objects that it may not supply."""
     try:
         content = keys.with_minion(nodes.master.opts, nodes.minions[node]).unseal(sealed)
     except KvmhaError as error:
@@ -77,10 +77,10 @@ def fetch_key(nodes: Nodes, node: str) -> bytes:
 
 
 def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
-    """Take a backup; return its name as ``backup``, and its gaps as ``problems``.
+    """Take a configuration backup; return its name as ``backup``, and read errors as ``problems``.
 
-    A ``note`` says if that is an earlier one. There is none of hosts that never were a cluster.
-    With ``prune``, the oldest make room.
+    If nothing has changed, the name is that of the last backup, with a ``note``. Hosts that never
+    were a cluster get no backup. ``prune`` deletes the oldest backups beyond the configured number.
     """
     store = store_of(master)
     objects, gaps = collect(master, store.keys)
@@ -94,10 +94,10 @@ def take(master: Master, reason: str = "on request", *, prune: bool = True) -> d
 
 
 def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
-    """Take a backup for a job; return notes about its gaps.
+    """Take a configuration backup before or after a job; return notes on unreadable objects.
 
-    An unreadable object holds up nothing, since the job may be the repair. A master that cannot
-    write does: OSError.
+    These do not stop the job, since it may be the repair. A master that cannot write the backup
+    does stop it, with OSError.
     """
     try:
         taken = take(master, reason, prune=prune)
@@ -109,13 +109,13 @@ def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
 
 
 def listed(master: Master) -> dict[str, Any]:
-    """Return ``backups``: a line for each, oldest first."""
+    """Return the name and reason of each backup, oldest first, under the key ``backups``."""
     store = store_of(master)
     return {"backups": [f"{name}  {store.reason(name)}" for name in store.names()]}
 
 
 def diff(master: Master, old: str, new: str = "") -> dict[str, Any]:
-    """Return the changes from the backup of the date ``old`` to that of ``new``, or to now."""
+    """Compare the backup of the date ``old`` with that of ``new``, or with the current state."""
     store = store_of(master)
     first, last = store.find(old), store.find(new) if new else "now"
     objects, gaps = (store.load(last), []) if new else collect(master, store.keys)

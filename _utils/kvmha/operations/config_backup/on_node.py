@@ -1,4 +1,4 @@
-"""A node's steps for backups of the configuration. The data travels sealed: see ADR 36."""
+"""A node's functions for configuration backups. The data is encrypted in transit: see ADR 36."""
 
 from __future__ import annotations
 
@@ -18,26 +18,29 @@ from kvmha.stack.pillar.document import secrets_of
 
 @looks
 def sealed_objects(here: NodeContext) -> str:
-    """Return this node's part of a backup, sealed for the master."""
+    """Return this node's part of a configuration backup, encrypted for the master."""
     return Keys.with_master(here.minion.opts).seal(to_dict(collect(here.runner, _config(here))))
 
 
 @looks
 def sealed_key(minion: Minion) -> str:
-    """Return corosync's key, or an empty one, sealed for the master."""
+    """Return corosync's authkey, encrypted for the master; an empty key if there is none."""
     return Keys.with_master(minion.opts).seal(read(AUTHKEY) or "")
 
 
 @looks
 def plan_restore(here: NodeContext, sealed: str) -> Plan:
-    """Plan the restore of the objects that the master has ``sealed``."""
+    """Plan the restore of the backup objects in ``sealed``, which the master has encrypted."""
     order = Keys.with_master(here.minion.opts).unseal_order(sealed)
     return config_backup_restore.plan(here.runner, _config(here), **order)
 
 
 @acts
 def restore(here: NodeContext, sealed: str, expect: str | None) -> Plan:
-    """Apply that plan, whose digest is ``expect``, and wait until the cluster has settled."""
+    """Restore the backup objects in ``sealed``, and wait until the cluster has settled.
+
+    ``expect`` is the digest of the approved plan.
+    """
     order = Keys.with_master(here.minion.opts).unseal_order(sealed)
     return config_backup_restore.apply(
         here.runner, _config(here), **order, expect=expect, on_progress=here.tell
@@ -46,7 +49,10 @@ def restore(here: NodeContext, sealed: str, expect: str | None) -> Plan:
 
 @looks
 def history(here: NodeContext, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
-    """Return the epoch time and the author of the last change at ``addresses``, if known."""
+    """Return the epoch time and author of the last change to each setting in ``addresses``.
+
+    Settings whose history is unknown are left out.
+    """
     return reading.history(_config(here), addresses)
 
 

@@ -1,4 +1,4 @@
-"""Read the cluster's configuration on this node, and who has last changed a value."""
+"""Reading the cluster's configuration on this node, and finding who last changed a value."""
 
 from __future__ import annotations
 
@@ -33,17 +33,20 @@ _FILES = {
 
 @immutable
 class NodeConfig:
-    """The node ``name`` of ``spec``; ``secrets`` are the names and values of its passwords."""
+    """The settings that locate and read the configuration of the node ``name``.
+
+    ``secrets`` holds the parameter names and values that count as passwords.
+    """
 
     spec: ClusterSpec
     name: str
     sbd_config: str
     secrets: Collection[str] = ()
-    fencing_agent: str = ""  # the platform's for SBD
+    fencing_agent: str = ""  # this platform's fence agent for SBD
 
     @property
     def paths(self) -> dict[str, Path]:
-        """The objects that are files, but for those on a filesystem that is not mounted here."""
+        """The path of each backup object that is a file; VMs on unmounted storage are omitted."""
         paths = {
             f"corosync.conf/{self.name}": corosync.CONF,
             f"authkey/{self.name}": corosync.AUTHKEY,
@@ -58,7 +61,7 @@ class NodeConfig:
         return paths
 
     def configuration(self, text: str) -> Any:
-        """Return that part of the CIB in ``text``, with its passwords marked as secrets."""
+        """Return the configuration section of the CIB ``text``, with passwords marked secret."""
         configuration = cib.parse(text).find("configuration")
         for pair in configuration.iterfind(".//instance_attributes/nvpair"):
             if pair.get("name") in self.secrets or pair.get("value") in self.secrets:
@@ -113,9 +116,9 @@ def _sbd_header(disk: str) -> str | None:
 
 
 def history(here: NodeConfig, addresses: Collection[str]) -> dict[str, tuple[float, str]]:
-    """Return time and author for those of a plan's ``addresses`` of which they are known.
+    """Return the time and author of the last change to each setting in ``addresses``, if known.
 
-    Pacemaker records user, program and node. Of a file only the time of its last write is known.
+    Pacemaker records user, program and node. For a file, only the time of its last write is known.
     """
     known = archive.authors([address for address in addresses if address.startswith("cib:")])
     paths = _FILES | {f"sysconfig:{here.sbd_config}:": Path(here.sbd_config)}

@@ -1,4 +1,4 @@
-"""Writing objects of a backup back on this node."""
+"""Restoring the objects of a configuration backup on this node."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ from kvmha.stack.vms.files.tasks.record import is_blocking
 from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.upgrades import cib_backups
 
-_OF_ALL = re.compile(
+_CLUSTER_WIDE = re.compile(
     r"corosync\.conf:(nodelist\.node\[|quorum\.device|totem\.crypto_(cipher|hash))"
 )
 _UNFINISHED = re.compile(f'"({STARTED}|{FILLED})"')
@@ -64,7 +64,7 @@ _BY_DEPLOYMENT = "put the old value into the pillar and deploy; or choose other 
 
 
 def plan(runner: Runner, here: NodeConfig, objects: backup.Objects, only: str = "") -> Plan:
-    """Plan the restore of ``objects``; ``only`` is the id of one in the CIB.
+    """Plan the restore of ``objects``; ``only`` limits it to the CIB element with that ID.
 
     Raises Refused, with all reasons, if an object must not be written.
     """
@@ -76,7 +76,7 @@ def plan(runner: Runner, here: NodeConfig, objects: backup.Objects, only: str = 
             elif backup.kind_of(name) == "lvm":
                 plans.append(lvm.plan(runner, name.partition("/")[2], text))
             else:
-                plans.append(_file(runner, here, name, text))
+                plans.append(_plan_file(runner, here, name, text))
         except KvmhaError as error:
             reasons.append(f"{name}: {error}")
     if reasons:
@@ -93,7 +93,7 @@ def apply(
     expect: str | None = None,
     on_progress: Callable[[str], None] = lambda _: None,
 ) -> Plan:
-    """Apply ``plan``, and return the outcome; raise StalePlan unless its digest is ``expect``.
+    """Restore ``objects``; raise StalePlan unless the plan's digest is ``expect``.
 
     Files come first, as the CIB may start resources that need them.
     """
@@ -103,7 +103,7 @@ def apply(
         return approved
     others = plan(runner, here, {name: text for name, text in objects.items() if name != "cib"})
     for name, text in objects.items():
-        todo = _file(runner, here, name, text) if name in here.paths else Plan()
+        todo = _plan_file(runner, here, name, text) if name in here.paths else Plan()
         if backup.kind_of(name) == "lvm":
             lvm.apply(runner, name.partition("/")[2], text)
         elif todo.disruption is Disruption.RELOAD:
@@ -125,7 +125,11 @@ def apply(
 
 
 def _with_generation(name: str, text: str, current: str | None, *, renews: bool = False) -> str:
-    """A VM keeps its generation ID, like its disks. If that is lost, a write ``renews`` it."""
+    """Return the backup's domain XML ``text`` with the VM's ``current`` generation ID.
+
+    The VM keeps its disks, so it keeps its ID too. If the ID is lost, ``renews`` generates a new
+    one. Other objects are returned unchanged.
+    """
     if backup.kind_of(name) != "domain" or "<genid>" not in text:
         return text
     root = domain.parse(text)
@@ -137,14 +141,17 @@ def _with_generation(name: str, text: str, current: str | None, *, renews: bool 
 
 
 def _busy(folder: Path, *texts: str) -> str:
-    """Return why a domain XML must stay: in its place, a VM could start on half of its data."""
+    """Return why the VM's domain XML must not be replaced, or "".
+
+    With a restored XML, the VM could start from partly written disks.
+    """
     if is_blocking(job := holder(str(folder))):
         return f"the VM is busy with {job}"
     return "a restore of the VM was not finished" if any(map(domain.is_unfinished, texts)) else ""
 
 
 def _is_intact(text: str | None, path: object) -> bool:
-    """Return False for a record of disks that is lost or damaged; raise for a newer one."""
+    """Return False if a VM's ``disks.json`` is missing or damaged; raise for a newer format."""
     try:
         return records.parse(Written, text, path) is not None
     except records.NewerFormat:
@@ -153,7 +160,7 @@ def _is_intact(text: str | None, path: object) -> bool:
         return False
 
 
-def _file(runner: Runner, here: NodeConfig, name: str, text: str) -> Plan:
+def _plan_file(runner: Runner, here: NodeConfig, name: str, text: str) -> Plan:
     kind, path = backup.kind_of(name), here.paths.get(name)
     if path is None:
         why = "its filesystem is not mounted, or the VM is not in the pillar"
@@ -174,13 +181,13 @@ def _file(runner: Runner, here: NodeConfig, name: str, text: str) -> Plan:
     if kind == "sbd":
         _refuse_other_sbd(here.spec, text)
     if kind == "domain":
-        if todo := _domain(here.spec, name, text, changes):
+        if todo := _plan_domain(here.spec, name, text, changes):
             _refuse_worse_xml(runner, text, current)
         return todo
     return Plan(changes)
 
 
-def _domain(spec: ClusterSpec, name: str, text: str, changes: tuple[Change, ...]) -> Plan:
+def _plan_domain(spec: ClusterSpec, name: str, text: str, changes: tuple[Change, ...]) -> Plan:
     if any(moves.begun(spec, vm) for vm in spec.vms if name == f"domain/{vm.name}"):
         raise Refused("a disk move has not finished", hint="salt-run kvmha.deploy")
     if newer := next(layers.passed_over(domain.parse(text)), ""):
@@ -200,14 +207,17 @@ def _refuse_worse_xml(runner: Runner, text: str, current: str | None) -> None:
 
 
 def _refuse_other_cluster(runner: Runner, spec: ClusterSpec, text: str) -> None:
-    """Refuse other members or encryption than those in use; on a stopped node, the pillar's."""
+    """Refuse a corosync.conf that cannot be loaded live, such as one with other nodes or ciphers.
+
+    It is compared with the running configuration; on a stopped node, with the pillar.
+    """
     saved, in_use = corosync_conf.parse(text), corosync.running(runner)
     if not in_use.items:
         in_use = corosync_desired.build(corosync.fitted(runner, spec, {}), saved)
     stops = [
         change.address.partition(":")[2]
         for change in diff.diff(in_use, saved, running=True)
-        if _OF_ALL.match(change.address)
+        if _CLUSTER_WIDE.match(change.address)
         or (change.disruption is Disruption.CLUSTER_STOP and change.action is Action.UPDATE)
     ]
     if stops:
@@ -223,7 +233,11 @@ def _refuse_other_sbd(spec: ClusterSpec, text: str) -> None:
 
 
 def _refuse_outgrown(spec: ClusterSpec, changes: Iterable[Change]) -> None:
-    """Refuse outdated settings: shorter waits for fencing, unmounted disks, former folders."""
+    """Refuse restored CIB settings that are unsafe with the current pillar.
+
+    These are shorter fencing timeouts, the loss of a VM's constraints on its filesystems, and a
+    VM's former directory or name.
+    """
     derived = timeouts.derive(spec)
     waits = {"timeout": derived.stonith_timeout, "watchdog-timeout": derived.watchdog_fencing}
     needed = {
@@ -273,7 +287,10 @@ def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> 
 
 
 def _refuse_missing_sbd_agent(here: NodeConfig, restored: Any, current: Any) -> None:
-    """A platform with fence_sbd, such as SLES 16, lacks external/sbd: nothing could be fenced."""
+    """Refuse a backup that fences with external/sbd if this platform lacks that agent.
+
+    Platforms with fence_sbd, such as SLES 16, do not have it, so no host could be fenced.
+    """
     saved, in_use = ({it.get("type") for it in setup.resources_in(c)} for c in (restored, current))
     if here.fencing_agent == "fence_sbd" and "external/sbd" in saved - in_use:
         hint = "restore a later backup, or single objects: only=cib/ID"
@@ -281,7 +298,10 @@ def _refuse_missing_sbd_agent(here: NodeConfig, restored: Any, current: Any) -> 
 
 
 def _refuse_orphans(runner: Runner, root: Any) -> None:
-    """Pacemaker gives a resource that it no longer knows 20 s to stop, and then fences its host."""
+    """Refuse a restored CIB that lacks a running resource.
+
+    Pacemaker gives an orphaned resource 20 s to stop, and then fences its host.
+    """
     kept = set(root.xpath("configuration/resources//primitive/@id"))
     active = {
         item["id"].partition(":")[0]
@@ -298,7 +318,11 @@ def _edit(root: Any, saved: str, only: str) -> None:
 
 
 def _restore(configuration: Any, saved: str, only: str) -> None:
-    """A backup from before kvmha had agents must not take them from the VMs: they would restart."""
+    """Copy the ``saved`` CIB configuration, or the element ``only``, into ``configuration``.
+
+    A backup that predates kvmha's resource agents is upgraded first. Otherwise the VMs would lose
+    those agents, and restart.
+    """
     former = xml_text.parse(saved, "cib")
     steering.forget(former)
     cib_backups.upgrade(former, configuration)
@@ -310,10 +334,11 @@ def _is_erased(root: Any) -> bool:
 
 
 def _clean_up(runner: Runner) -> str:
-    """Clear the failures of orphans; return those that Pacemaker is still stopping.
+    """Clear the failures of orphaned resources; return a message while some are still stopping.
 
-    It stops them in no order, so DLM's stop fails below a mounted filesystem. With the fencing
-    device back, that failure would cost each such host its power. Without a watchdog it stops none.
+    Pacemaker stops orphans in no order, so DLM's stop fails while a filesystem is mounted. Once the
+    fence device is restored, that failure would get each such host fenced. Without a watchdog,
+    Pacemaker stops no orphans.
     """
     runner.run(["crm_resource", "--cleanup"], timeout=120)
     text = pacemaker.require_cib(runner)
@@ -324,7 +349,11 @@ def _clean_up(runner: Runner) -> str:
 
 
 def with_present(spec: ClusterSpec, saved: str, current: Any) -> str:
-    """Return the ``saved`` configuration with the disks in use, or the ``current`` CIB's bridge."""
+    """Return the ``saved`` CIB configuration with its SBD resources set to the disks in use.
+
+    While the disks are being replaced, these are the interim disks in the ``current`` CIB: the
+    "bridge" of ADR 93.
+    """
     former, bridge = xml_text.parse(saved, "cib"), setup.bridge_in(current)
     present = {it.get("id"): setup.named_by(it) for it in setup.resources_in(current)}
     for resource in setup.resources_in(former):
@@ -341,7 +370,7 @@ def with_present(spec: ClusterSpec, saved: str, current: Any) -> str:
 
 
 def refuse_unwatched(spec: ClusterSpec, restored: Any, current: Any) -> None:
-    """Raise Refused if an SBD resource would return to a cluster that has no SBD disks."""
+    """Raise Refused if the backup would add an SBD resource to a cluster without SBD disks."""
     has_disks = spec.fencing.disks or ("sbd" in spec.as_found and setup.watched())
     if not has_disks and setup.resources_in(restored) and not setup.resources_in(current):
         hint = "restore a later backup, or single objects: only=cib/ID"

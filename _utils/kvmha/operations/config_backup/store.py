@@ -1,4 +1,4 @@
-"""The backups of one cluster on the master: a file each, named by its time in UTC."""
+"""The configuration backups of one cluster on the master: one file each, named by UTC time."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _OTHER = f"use an earlier backup: {_LIST}"
 
 @immutable
 class _Backup:
-    """The file of a backup: why it was taken, and its objects; see ``Keys.seal``."""
+    """The content of a backup file: why it was taken, and its encrypted objects."""
 
     reason: str
     sealed: str
@@ -34,7 +34,7 @@ class _Backup:
 
 @immutable
 class Store:
-    """The ``folder`` of the backups, their ``keys``, and the ``owner`` of the files."""
+    """A directory of configuration backups, encrypted with ``keys`` and owned by ``owner``."""
 
     folder: Path
     keys: Keys
@@ -52,7 +52,7 @@ class Store:
             return printable.line(error.message)
 
     def find(self, date: str) -> str:
-        """Return the last backup up to ``date``: a day, a minute or a second."""
+        """Return the name of the last backup up to ``date``: a day, a minute or a second."""
         date = date.replace(" ", "T")
         if not _is_date(date):
             raise KvmhaError(
@@ -73,10 +73,10 @@ class Store:
             raise KvmhaError(f"{self._path(name)}: {error}", hint=_OTHER) from None
 
     def add(self, objects: Objects, reason: str, keep: int | None) -> str:
-        """Keep ``objects`` unless the last backup has the same; return the name under which.
+        """Save ``objects`` as a new backup unless they equal the last; return the backup's name.
 
-        Of all backups, the last ``keep`` stay; all with None. One that a wrong clock has dated far
-        ahead does not count, or all later names would have to follow it.
+        Only the newest ``keep`` backups are kept; None keeps all. A backup that a wrong clock has
+        dated far ahead is ignored, or all later names would have to follow it.
         """
         with authkey.alone(self.folder.parents[2], owner=self.owner):
             names = [name for name in self.names() if _time_of(name) < time.time() + _SKEW]

@@ -1,4 +1,4 @@
-"""Proving a failover: when a deployment may do it, and doing it."""
+"""The failover test: fencing a VM's host, and measuring how soon the VM runs elsewhere."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ from kvmha.stack.history import failover_result
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return whose power a deployment would cut to prove a failover, and which VMs are away then.
+    """Plan a deployment's failover test: the host to fence, and the VMs that this interrupts.
 
-    That is nobody's, unless this very run has found the hosts new: whatever the pillar says, a run
-    interrupts nothing that may be in production.
+    The plan is empty unless this same run has found the hosts unused. Regardless of the pillar, a
+    deployment interrupts nothing that may be in production.
     """
     job = Job.of(master, spec)
     return of_snapshot(master, job.cluster, job.snapshot, deploying=True).to_dict()
@@ -38,7 +38,7 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Do what ``plan`` says."""
+    """Run a deployment's failover test, if ``plan`` has one; ``expect`` is the plan's digest."""
     job = Job.of(master, spec)
     todo = of_snapshot(master, job.cluster, job.snapshot, deploying=True)
     todo.refuse_stale(expect)
@@ -48,7 +48,7 @@ def apply(
 def on_request(
     master: Master, *, confirm: str = "", test: bool = False, allow: AllowanceLike = ""
 ) -> dict[str, Any]:
-    """Prove a failover of a cluster in use; see ``salt-run kvmha.prove_failover``."""
+    """Run a failover test on a cluster in use; see ``salt-run kvmha.prove_failover``."""
     work = beside_sick_vms("prove_failover", partial(_plan, allow=allow), test=test)
     return run(master, "a failover test", work, confirm=confirm, test=test)
 
@@ -71,7 +71,7 @@ def _plan(job: Job, allow: AllowanceLike) -> Work:
     _check(job, todo, allow)
 
     def _perform() -> Plan:
-        refuse(validate(job.master, job.pillar))  # one more node less may be one too many
+        refuse(validate(job.master, job.pillar))  # a degraded cluster may not survive it
         return _fail_over(job, todo)
 
     return Work(
@@ -83,10 +83,10 @@ def _plan(job: Job, allow: AllowanceLike) -> Work:
 
 
 def _fail_over(job: Job, todo: Plan) -> Plan:
-    """Fence the host of ``validate.vm``; see the VM start elsewhere and the host come back.
+    """Fence the host of ``validate.vm``; wait for the VM to restart and the host to rejoin.
 
-    Powers a node off: every VM on it fails over. Raises when the VM is not back, or the cluster
-    not whole, within ``deadlines.failover``.
+    This powers a node off, so every VM on it fails over. Raises KvmhaError if the VM is not back,
+    or the cluster not healthy, within ``deadlines.failover``.
     """
     cluster, snapshot = job.cluster, job.snapshot
     vm = failover_result.vm_to_prove(cluster)
@@ -106,7 +106,10 @@ def _fail_over(job: Job, todo: Plan) -> Plan:
 def of_snapshot(
     master: Master, cluster: ClusterSpec, snapshot: Snapshot, *, deploying: bool
 ) -> Plan:
-    """Return the plan by what the nodes see."""
+    """Plan the failover test from the cluster state in ``snapshot``.
+
+    When ``deploying``, the test is skipped if it has run before, or if the hosts are in use.
+    """
     vm = failover_result.vm_to_prove(cluster)
     if not vm:
         return Plan(notes=("there is no virtual machine to fail over",))
@@ -122,7 +125,7 @@ def of_snapshot(
 
 
 def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tuple[str, ...]:
-    """Return why a deployment fences nobody for a proof, the old proof's age first."""
+    """Return the reasons why a deployment skips the failover test; outdated results first."""
     if unread := snapshot.unknown(
         Aspect.FAILOVERS, (it.name for it in snapshot.nodes if it.answered)
     ):
@@ -136,7 +139,7 @@ def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tup
 
 
 def _prove(job: Job, vm: str, victim: str) -> failover_result.FailoverResult:
-    """Have a survivor fence ``victim`` and time what follows; wait until all is whole again."""
+    """Have another node fence ``victim``, time the failover, and wait for a healthy cluster."""
     master, cluster, pillar = job.master, job.cluster, job.pillar
     watcher = next(node.name for node in cluster.nodes if node.name != victim)
     limit = cluster.deadlines.failover.total_seconds()

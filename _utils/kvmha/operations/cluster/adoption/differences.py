@@ -1,4 +1,4 @@
-"""The changes on this node that ``as_found`` holds back."""
+"""The changes on this node that the pillar key ``as_found`` keeps a deployment from making."""
 
 from __future__ import annotations
 
@@ -16,9 +16,10 @@ if TYPE_CHECKING:
 
 @looks
 def differences(minion: Minion, document: Mapping[str, Any]) -> dict[str, list[str]]:
-    """Return the changes for each entry of ``as_found``, and those that apply ``anyway``.
+    """Return, for each entry of ``as_found``, the changes that removing the entry would cause.
 
-    Anybody may have sent ``document``, so it is guarded like the ``spec`` of a public function.
+    The key ``anyway`` lists the changes that a deployment makes regardless. The pillar ``document``
+    is untrusted, and is checked like the ``spec`` argument of a public function.
     """
     from kvmha.jobs.salt_adapter.step_context import guarded_read  # noqa: PLC0415 - ADR 80
     from kvmha.stack.handlers import StepContext  # noqa: PLC0415

@@ -1,4 +1,4 @@
-"""Changes that all nodes take at the same moment, in one short stop."""
+"""Applying changes that all nodes must get at the same time, during one short cluster stop."""
 
 from __future__ import annotations
 
@@ -30,13 +30,16 @@ from kvmha.operations.steps.state_runs import require_states
 from kvmha.stack.services.desired_restarts import COMMAND, STOP
 
 _TIMES = "outages.json"
-# Seconds as measured in the lab, until a cluster has its own figure.
+# Outage in seconds as measured in the lab; used until the cluster has a measurement of its own.
 _USUAL = {"resources": 60, "services": 150}
 
 
 @immutable
 class _Stop:
-    """The record of a stop in progress. ``written`` is the pillar that all nodes have by now."""
+    """The saved state of a cluster stop in progress.
+
+    ``written`` is the digest of the pillar whose settings all nodes have received.
+    """
 
     began: float = 0.0
     addresses: tuple[str, ...] = ()
@@ -46,7 +49,10 @@ class _Stop:
 
     @property
     def kind(self) -> str:
-        """The extent of the stop; everything, where the addresses are not known."""
+        """The extent of the stop: only ``resources``, or the cluster ``services`` too.
+
+        If the changes are unknown, the services stop.
+        """
         is_all = cluster_wide.needs_restart(self.addresses) or not self.addresses
         return "services" if is_all else "resources"
 
@@ -56,7 +62,11 @@ def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
     todo = Plan(tuple(changes))
     if todo.disruption is not STOP:
         return todo, []
-    reasons = [*_away(job), *_obstacles(job, todo), *texts(blocking_tasks(job.snapshot.nodes))]
+    reasons = [
+        *_missing_nodes(job),
+        *_obstacles(job, todo),
+        *texts(blocking_tasks(job.snapshot.nodes)),
+    ]
     kind = _Stop(addresses=tuple(change.address for change in changes)).kind
     if kind == "services":
         reasons += resets(job.snapshot, [node.name for node in job.cluster.nodes])
@@ -68,14 +78,14 @@ def with_impact(job: Job, changes: Sequence[Change]) -> tuple[Plan, list[str]]:
         *(f"{vm} is down for about {length}; then the guest boots" for vm in _running(job)),
         *_power_cuts(job),
     )
-    # Whichever node a value belongs to, all are hit.
+    # The stop affects all nodes, whichever node a changed value belongs to.
     stop = Change(Action.RUN, cluster_wide.STOP, None, f"stop and start the {part}", STOP)
     listed = (*(replace(change, disruption=Disruption.NONE) for change in changes), stop)
     return Plan(listed, impact=impact), reasons
 
 
 def unfinished(job: Job) -> Plan:
-    """Return the rest of a stop that was cut short; nothing where there is none."""
+    """Return the plan that resumes an interrupted cluster stop; empty if there is none."""
     if not shutdown.is_changing(job):
         return Plan()
     if (subject := _record(job).subject) not in ("", _subject(job)):
@@ -93,13 +103,19 @@ def _power_cuts(job: Job) -> list[str]:
 
 
 def _subject(job: Job) -> str:
-    """Return the names that are fixed during a stop: only a running cluster can check new ones."""
+    """Return the names of the cluster, its nodes and its SBD disks, as one text.
+
+    They must not change during a stop: only a running cluster can check new ones.
+    """
     names = [*(node.name for node in job.cluster.nodes), *job.cluster.fencing.disks]
     return f"cluster {job.cluster.cluster.name} with {', '.join(names)}"
 
 
-def _away(job: Job) -> Iterator[str]:
-    """Yield the nodes that would keep the old values. Hosts that never joined are none."""
+def _missing_nodes(job: Job) -> Iterator[str]:
+    """Yield refusals if a node would miss the change, because it is down or partitioned.
+
+    Hosts that have never joined do not count.
+    """
     memberships = job.snapshot.each(Membership).values()
     if not memberships:
         yield from job.snapshot.unknown(Aspect.MEMBERSHIP)
@@ -147,7 +163,10 @@ def _running(job: Job) -> list[str]:
 
 
 def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
-    """Return the state's result; ``of_nodes`` has those of its changes that single minions made."""
+    """Apply the cluster-wide changes as the Salt state ``name``, and return its result.
+
+    ``of_nodes`` in the result lists the additional changes of each minion.
+    """
     of_nodes: dict[str, Plan] = {}
 
     def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
@@ -165,7 +184,7 @@ def plan(master: Master) -> dict[str, Any]:
 
 
 def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
-    """Make them; return them with the outages as notes, and each minion's other changes."""
+    """Apply the changes; return them with outage notes, and each minion's other changes."""
     job, todo = (
         Job.of(master, needs=BASIC | {Aspect.ADOPTION, Aspect.TASKS}),
         decisions(master.run).cluster_wide,
@@ -194,7 +213,10 @@ def _add_journals(job: Job, todo: Plan) -> None:
 
 
 def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
-    """Return a sentence on the outage of each VM, and each minion's other changes."""
+    """Stop the cluster, write the changes, and start it again.
+
+    Returns a note on each VM's outage, and each minion's other changes.
+    """
     master, cluster, is_fresh = job.master, job.cluster, not shutdown.is_changing(job)
     addresses = tuple(change.address for change in todo.changes[:-1])
     stop = (
@@ -231,7 +253,7 @@ def _stop(job: Job, todo: Plan) -> tuple[tuple[str, ...], dict[str, Plan]]:
 
 
 def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
-    """Stop as much as needed, and make the changes. Each step may have been taken before."""
+    """Stop the resources or services, and write the changes. Each step is safe to repeat."""
     names, addresses = [node.name for node in job.cluster.nodes], list(stop.addresses)
     if any(node.runs_pacemaker and node.is_quorate for node in job.snapshot.nodes):
         perform(job, [shutdown.stop_resources(job)])
@@ -254,7 +276,11 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
 
 
 def _record(job: Job) -> _Stop:
-    """The hint keeps the stop in progress: the nodes may have different settings by now."""
+    """Return the saved state of the stop in progress; raise KvmhaError if it is damaged.
+
+    The error's hint rewrites the file instead of deleting it: the nodes may already have different
+    settings, so the stop must be finished.
+    """
     path = shlex.quote(str(job.master.folder_of(job.cluster) / shutdown.CHANGING))
     hint = (
         "to stop everything and write the settings again: "

@@ -1,4 +1,4 @@
-"""Restoring a backup, or one object of it."""
+"""The job that restores a configuration backup, or one object from it."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def apply(
 
 def _plan(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> Work:
     job.leave_out([node.name for node in job.snapshot.nodes if not node.answered])
-    shares, notes = _shares(job, saved, backups.collect(job.master, keys)[0], only)
+    shares, notes = _objects_by_node(job, saved, backups.collect(job.master, keys)[0], only)
     part = only.removeprefix("cib/") if only.startswith("cib/") else ""
 
     def sealed(node: str) -> str:
@@ -86,10 +86,10 @@ def _node_plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
     return plans
 
 
-def _shares(
+def _objects_by_node(
     job: Job, saved: backup.Objects, current: backup.Objects, only: str
 ) -> tuple[dict[str, dict[str, str]], list[str]]:
-    """Return the objects that differ, by the node that writes them; and notes on those left out."""
+    """Group the changed objects by the node that restores them; add notes on skipped ones."""
     shares: dict[str, dict[str, str]] = {}
     notes = []
     for name, text in saved.items():
@@ -98,7 +98,7 @@ def _shares(
             continue
         is_unasked = kind == "lvm" and not only
         unasked = f"to bring back removed volumes, add only={name}" if is_unasked else ""
-        if why := backup.BY_HAND.get(kind) or unasked or _left_out(job, name, text):
+        if why := backup.BY_HAND.get(kind) or unasked or _reason_to_skip(job, name, text):
             notes.append(f"{name} differs, and is not restored: {why}")
             continue
         if kind not in backup.OF_NODE:
@@ -107,7 +107,7 @@ def _shares(
     return shares, notes
 
 
-def _left_out(job: Job, name: str, text: str) -> str:
+def _reason_to_skip(job: Job, name: str, text: str) -> str:
     kind, _, node = name.partition("/")
     if kind not in backup.OF_NODE:
         can = any(other.runs_pacemaker and other.is_quorate for other in job.snapshot.nodes)

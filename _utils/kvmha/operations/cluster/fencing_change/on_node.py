@@ -35,9 +35,9 @@ def observe(here: NodeContext) -> SbdSetup | None:
 
 @looks
 def try_devices(here: NodeContext) -> dict[str, str]:
-    """Try the new and changed fence devices from here; return each one's error, or "".
+    """Test the new and changed fence devices from this node; return each one's error, or "".
 
-    All are tried if the SBD resource gives way to them, even in a cluster that is down.
+    If they replace the SBD resource, all devices are tested, even while the cluster is down.
     """
     cib = pacemaker.query(here.runner)
     if not here.cluster.fencing.sbd and (own := observe(here)) and own.agent:
@@ -49,7 +49,7 @@ def try_devices(here: NodeContext) -> dict[str, str]:
 
 @acts
 def prepare_disks(here: NodeContext, disks: Sequence[str]) -> Plan:
-    """Write the missing headers, and give each node a slot on ``disks``."""
+    """Write the missing SBD headers, and allocate a slot for each node on ``disks``."""
     _refuse_unknown(here, disks)
     done = sbd.apply_devices(here.runner, here.cluster)
     for disk in disks:
@@ -59,7 +59,7 @@ def prepare_disks(here: NodeContext, disks: Sequence[str]) -> Plan:
 
 @looks
 def require_slots(here: NodeContext, disks: Sequence[str]) -> None:
-    """Raise KvmhaError unless this node sees the slots that another has prepared."""
+    """Raise KvmhaError unless this node sees its SBD slot on each of ``disks``."""
     _refuse_unknown(here, disks)
     for disk in disks:
         if here.node not in sbd.read_header(disk)[1]:
@@ -69,7 +69,10 @@ def require_slots(here: NodeContext, disks: Sequence[str]) -> None:
 
 @looks
 def require_watchers(here: NodeContext) -> None:
-    """Raise Refused unless sbd has the pillar's disks open: Pacemaker may have restarted alone."""
+    """Raise Refused unless the sbd daemon has enough of the pillar's disks open.
+
+    Pacemaker may have restarted without sbd.
+    """
     fencing = here.cluster.fencing
     if fencing.level(sum(map(sbd.is_watched, fencing.disks))) == LOST:
         hint = "check the disks; restart this host within kvmha.maintenance, then deploy again"
@@ -78,14 +81,17 @@ def require_watchers(here: NodeContext) -> None:
 
 @acts
 def set_bridge(here: NodeContext, disks: Sequence[str]) -> None:
-    """Let the SBD resource write to ``disks``; without any, to the pillar's disks again."""
+    """Make the SBD fencing resource use ``disks`` while the SBD disks are being replaced.
+
+    These interim disks are the "bridge" of ADR 93. Empty ``disks`` restore those of the pillar.
+    """
     _refuse_unknown(here, disks)
     change = partial(edit_bridge, here.cluster, disks)
     transition(here.runner, plain(here.runner, f"set the disks of {SBD_ID}", change))
 
 
 def edit_bridge(spec: ClusterSpec, disks: Sequence[str], root: Any) -> None:
-    """Make that change in the CIB ``root``."""
+    """Set the SBD resource's disks in the CIB ``root``: ``disks``, or else the pillar's."""
     resource = settings.resource(root, SBD_ID)
     agent, listed = resource.get("type"), ";".join(disks) or None
     value = ",".join(disks or spec.fencing.disks) if agent == "fence_sbd" else listed
@@ -101,7 +107,7 @@ def remove_resource(here: NodeContext) -> Plan:
 
 @acts
 def switch_stopped(here: NodeContext) -> Plan:
-    """Give a stopped node the new disks: in the CIB that it will start with, then in sbd's file."""
+    """Configure the new SBD disks on a stopped node: in its CIB file, then in sbd's settings."""
     if setup.watched() is not None:
         raise Refused("Pacemaker has started on this node", hint="deploy again")
     if not host.cib():
@@ -124,7 +130,7 @@ def _desired(here: NodeContext) -> DesiredCib:
 
 
 def _final(here: NodeContext) -> DesiredCib:
-    """Return the pillar's fencing, without anything that only the old setup needed."""
+    """Return the pillar's fencing configuration, with the leftovers of the old setup removed."""
     desired = _desired(here)
     former = [
         *(Former("crm_config", _PROPERTIES, name) for name in (SBD_BRIDGE, *watchdog_wait.NAMES)),
@@ -135,7 +141,7 @@ def _final(here: NodeContext) -> DesiredCib:
 
 
 def _refuse_unknown(here: NodeContext, disks: Sequence[str]) -> None:
-    """A caller must not name other files of the host."""
+    """Raise Refused unless all ``disks`` are SBD disks, so that no caller can name other files."""
     known = {*here.cluster.fencing.disks, *(setup.watched() or ())}
     if unknown := ", ".join(disk for disk in disks if disk not in known):
         raise Refused(f"{unknown} is not an SBD disk of this node", hint="salt-run kvmha.plan")

@@ -1,4 +1,4 @@
-"""A new key for corosync."""
+"""The job that replaces corosync's authkey."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def apply(
     confirm: str = "",
     test: bool = False,
 ) -> dict[str, Any]:
-    """Replace the key that the master keeps; see ``salt-run kvmha.rotate_key``."""
+    """Rotate the corosync key that the master stores; see ``salt-run kvmha.rotate_key``."""
     work = partial(_plan, live=live)
     return run(
         master,
@@ -60,7 +60,7 @@ def _check(job: Job, begun: Plan, *, live: bool) -> None:
 
 
 def _plan(job: Job, *, live: bool) -> Work:
-    begun = _outstanding(job)
+    begun = _pending_changes(job)
     _check(job, begun, live=live)
 
     def _perform() -> Plan:
@@ -91,7 +91,7 @@ def _plan(job: Job, *, live: bool) -> Work:
 
 def _renew(job: Job) -> None:
     master_key.renew(job.master, job.cluster)
-    if not _outstanding(job):
+    if not _pending_changes(job):
         raise Refused("the nodes' pillar sets its own kvmha_authkey", hint="change the key there")
 
 
@@ -124,7 +124,7 @@ def _running_vms(job: Job) -> Iterator[str]:
 
 
 def _switch(job: Job) -> list[str]:
-    """Give all nodes the new key, and change over on all at once; return the hosts that it cost."""
+    """Write the new key on all nodes and activate it; return the hosts that rebooted meanwhile."""
     members = job.snapshot.partitions[0].members
     nodes = [node.name for node in job.snapshot.nodes if node.runs_corosync]
     boots = job.ask_each(nodes, boot_id)
@@ -139,7 +139,7 @@ def _switch(job: Job) -> list[str]:
     return [node for node, now in job.ask_each(nodes, boot_id).items() if now != boots[node]]
 
 
-def _outstanding(job: Job) -> Plan:
+def _pending_changes(job: Job) -> Plan:
     """Return the pending cluster-wide changes, with the master's current key."""
     nodes = [node.name for node in job.cluster.nodes]
     job.nodes.replies(nodes, "saltutil.refresh_pillar", {"wait": True})

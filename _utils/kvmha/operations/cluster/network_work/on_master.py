@@ -1,4 +1,4 @@
-"""The job that announces work on the network, or its end. See ADR 88."""
+"""The job that prepares the cluster for planned network outages. See ADR 88."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _LIMITS = (
 def apply(
     master: Master, *, duration: str = "", end: bool = False, confirm: str = "", test: bool = False
 ) -> dict[str, Any]:
-    """Let all members wait out outages of the network for ``duration``, or ``end`` that."""
+    """Make the cluster tolerate network outages for ``duration``; ``end`` returns to normal."""
     if end and duration:
         raise KvmhaError("duration: has no meaning with end=True", hint="leave one of them out")
     plan = (

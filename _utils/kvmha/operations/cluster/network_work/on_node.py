@@ -1,4 +1,4 @@
-"""A node's part of announced network work: a transient service lengthens a timeout."""
+"""Planned network outages on a node: a transient service raises corosync's consensus timeout."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from kvmha.stack.node_calls import NodeContext, acts, looks
 LONGEST_OUTAGE, LONGEST_WORK = 300, 8 * 3600  # seconds
 CONSENSUS = timedelta(seconds=LONGEST_OUTAGE + 60)  # the links need time to come up again
 UNIT = "kvmha-network-work"
-END = Path(RUN, "network-work")  # holds an uptime
+END = Path(RUN, "network-work")  # contains the uptime at which the work ends
 _PROGRAM = Path(RUN, UNIT)
 _PROPERTIES = (
     # Only the program knows when the consensus timeout is normal again.
@@ -36,7 +36,7 @@ _PROPERTIES = (
 
 @looks
 def seconds_left(here: NodeContext) -> int | None:
-    """Return for how long this node is protected; None if no work is announced here."""
+    """Return how much longer this node tolerates network outages; None if none are announced."""
     text = (files.read(END) or "").strip()
     left = int(text) - int(uptime()) if text.isdecimal() else 0
     if left <= 0:
@@ -46,7 +46,7 @@ def seconds_left(here: NodeContext) -> int | None:
 
 @acts
 def begin(here: NodeContext, seconds: int) -> None:
-    """Protect this node for ``seconds`` from now."""
+    """Raise corosync's consensus timeout on this node for the next ``seconds``."""
     if not 0 < seconds <= LONGEST_WORK:
         raise KvmhaError(f"seconds: {seconds} is not between 1 and {LONGEST_WORK}")
     files.make_folder(END.parent)
@@ -70,7 +70,7 @@ def begin(here: NodeContext, seconds: int) -> None:
 
 @acts
 def end(_here: NodeContext) -> None:
-    """Have the service restore the consensus timeout."""
+    """Make the transient service restore corosync's normal consensus timeout."""
     files.remove(END)
 
 

@@ -1,4 +1,4 @@
-"""The job that has each node send a test notification: any of them may become the sender."""
+"""The job that sends a test notification from every node, since any node may be the sender."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ _HELP = "see docs/how-to/notifications.md"
 
 
 def apply(master: Master, *, test: bool = False) -> dict[str, Any]:
-    """Return each delivery as a change; raise KvmhaError, with all of them, if one has failed."""
+    """Send test notifications, and return one change for each delivery.
+
+    If a delivery fails, raises KvmhaError with the results of all.
+    """
     if not master.cluster(None)[1].notifications.recipients:
         raise KvmhaError("the pillar has no notifications", hint=_HELP)
     return run(master, "a test of notifications", _plan, confirm="", test=test, needs=BASIC)

@@ -1,4 +1,4 @@
-"""The consequences of a valid pillar: the failures that its VMs survive, and those they do not.
+"""Assessing a valid pillar: which failures its VMs survive, and which they do not.
 
 The verdicts come from the code that configures the cluster. Each finding is one line, however
 many VMs it concerns.
@@ -34,7 +34,7 @@ _NAMES_IN_A_SHORT_LINE = 4
 
 @immutable
 class _Finding:
-    """A line in a ``section``. The ``names`` take the place of ``{}`` in the ``text``."""
+    """One line of the assessment, in a ``section``. ``names`` replace the ``{}`` in ``text``."""
 
     section: str
     text: str
@@ -46,7 +46,10 @@ _Findings = Iterator[_Finding]
 
 @immutable
 class Assessment:
-    """The findings as lines. ``cannot_migrate`` has the reason for each such VM."""
+    """The failures that a cluster survives or does not survive, as lines of text.
+
+    ``cannot_migrate`` maps each VM that cannot migrate live to the reason.
+    """
 
     summary: str
     failover: str
@@ -58,7 +61,7 @@ class Assessment:
     unknown: list[str]
 
     def text(self) -> str:
-        """Return it on about one screen."""
+        """Format the assessment for a terminal, on about one screen."""
         by_reason: dict[str, list[str]] = {}
         for vm, reason in self.cannot_migrate.items():
             by_reason.setdefault(reason, []).append(vm)
@@ -76,7 +79,7 @@ class Assessment:
 
 
 def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
-    """Return the assessment of ``spec``. If it ``is_short``, a line has only its first names."""
+    """Assess which failures the cluster survives. ``is_short`` abbreviates long name lists."""
     has_peers = len(spec.nodes) > 1
     subjects = (_hosts, _fencing, _links, _evacuation) if has_peers else (_only_host,)
     lines: dict[str, list[str]] = {_SURVIVES: [], _FAILS: [], _SINGLE: [], _UNKNOWN: []}
@@ -137,20 +140,20 @@ def _hosts(spec: ClusterSpec) -> _Findings:
     servers = (server for _, servers in dependencies.inner_storage(spec) for server in servers)
     if any(server.kind != HOST for server in servers):
         yield _Finding(_FAILS, "a blackout: the storage is served by a VM that the cluster starts")
-    elif "services" not in spec.as_found and not _are_all(spec, cramped):
+    elif "services" not in spec.as_found and not _covers_all_vms(spec, cramped):
         hosts = "all hosts" if rules.wait_for_all else "enough hosts for quorum"
         but = ", except {}" if cramped else ""
         yield _Finding(_SURVIVES, f"a blackout: the VMs start when {hosts} are back{but}", cramped)
 
 
 def _one_host(spec: ClusterSpec, tolerated: int) -> _Finding:
-    """Return the verdict on the loss of one host, where quorum survives it."""
+    """Return the finding on the loss of one host, for a cluster that keeps quorum without it."""
     exceptions = _exceptions(spec)
-    if _are_all(spec, exceptions):
-        section = _FAILS if _are_all(spec, _stranded_vms(spec)) else _UNKNOWN
+    if _covers_all_vms(spec, exceptions):
+        section = _FAILS if _covers_all_vms(spec, _stranded_vms(spec)) else _UNKNOWN
         return _Finding(section, "the loss of a host: no VM is sure to restart elsewhere")
     event = "the loss of any one host"
-    if _fenced_by_board_only(spec):
+    if _fenced_by_bmc_only(spec):
         event = "a crash of any one host that keeps its power"
     but = ", except {}" if exceptions else ""
     more = f"; quorum holds without any {tolerated}" if tolerated > 1 else ""
@@ -158,7 +161,7 @@ def _one_host(spec: ClusterSpec, tolerated: int) -> _Finding:
 
 
 def _inner_servers(spec: ClusterSpec) -> _Findings:
-    """Yield the servers within the cluster that all failovers depend on."""
+    """Yield findings on storage servers and fence devices that run inside the cluster."""
     for storage, servers in dependencies.inner_storage(spec):
         names = sorted(map(str, servers))
         if len(servers) == 1:
@@ -171,7 +174,7 @@ def _inner_servers(spec: ClusterSpec) -> _Findings:
 
 
 def _unshared(spec: ClusterSpec) -> _Findings:
-    """Yield the VMs that need something which the other hosts may lack."""
+    """Yield findings on VMs that need storage or devices which the other hosts may lack."""
     vms = [vm for vm in _running(spec) if not spec.only_host(vm)]
     if outside := dependencies.outside_storage(spec, vms):
         paths = _listed([path for paths in outside.values() for path in paths], is_short=True)
@@ -208,18 +211,18 @@ def _exceptions(spec: ClusterSpec) -> list[str]:
     return [*_stranded_vms(spec), *(name for it in _unshared(spec) for name in it.names)]
 
 
-def _are_all(spec: ClusterSpec, names: Sequence[str]) -> bool:
-    """Return True if there are ``names``, and they include every VM that should run."""
+def _covers_all_vms(spec: ClusterSpec, names: Sequence[str]) -> bool:
+    """Return True if ``names`` is not empty, and includes every VM that should run."""
     return bool(names) and {vm.name for vm in _running(spec)} <= set(names)
 
 
-def _fenced_by_board_only(spec: ClusterSpec) -> list[str]:
+def _fenced_by_bmc_only(spec: ClusterSpec) -> list[str]:
     return host_loss.unfenceable(spec, failover_time.boards(spec))
 
 
 def _fencing(spec: ClusterSpec) -> _Findings:
     fencing, disks = spec.fencing, len(spec.fencing.disks)
-    if hosts := _fenced_by_board_only(spec):
+    if hosts := _fenced_by_bmc_only(spec):
         text = "the power of {}: a board without power cannot fence, so the VMs wait"
         yield _Finding(_SINGLE, text, hosts)
     vital = [it.name for it in fencing.devices if host_loss.unfenceable(spec, [it.name])]
@@ -250,7 +253,7 @@ def _links(spec: ClusterSpec) -> _Findings:
 
 
 def _evacuation(spec: ClusterSpec) -> _Findings:
-    can_move = not _are_all(spec, _exceptions(spec))
+    can_move = not _covers_all_vms(spec, _exceptions(spec))
     if storage_watch.watched(spec):
         if not timeouts.derive(spec).storage_loss:
             yield _Finding(_FAILS, "one host's loss of its storage: storage.failover is disabled")

@@ -40,7 +40,7 @@ ABSENT = "stopped-without.json"
 
 @immutable
 class Absent:
-    """The ``hosts`` that were dead at the cluster's stop, which a stopped cluster cannot tell."""
+    """The ``hosts`` that were dead when the cluster stopped; saved for the next start."""
 
     hosts: tuple[str, ...] = ()
 
@@ -79,13 +79,13 @@ def _plan_stop(job: Job) -> Work:
     _check_stop(job, names)
 
     def closing() -> list[str]:
-        job.look(BASIC)  # for power cuts
+        job.look(BASIC)  # to learn which guests were forced off
         return [*_skipped(absent), "the hosts may be switched off", again]
 
     is_active = any(any(crm.resources.values()) for crm in job.snapshot.each(Crm).values())
     return Work(
         [
-            JobStep(Plan(), lambda: _record(job, absent)),
+            JobStep(Plan(), lambda: _save_absent(job, absent)),
             *([stop_resources(job)] if is_active else []),
             stop_services(job, names),
         ],
@@ -103,9 +103,9 @@ def _plan_start(job: Job) -> Work:
     is_stopped = any(it.options.get("stop_all_resources") for it in job.snapshot.each(Crm).values())
     if not services.plan and not is_stopped:
         return Work(notes=["the cluster is already running"])
-    steps = [replace(services, gate=""), _fence(job, absent)] if absent else [services]
+    steps = [replace(services, gate=""), _fencing_step(job, absent)] if absent else [services]
     return Work(
-        [*steps, JobStep(Plan(), lambda: _record(job, ())), start_resources(job, gate="vms")],
+        [*steps, JobStep(Plan(), lambda: _save_absent(job, ())), start_resources(job, gate="vms")],
         confirm=job.cluster.cluster.name,
         effect="starts the cluster and all VMs",
         closing=lambda: guests.summary(job.cluster, job.snapshot, job.snapshot),
@@ -118,15 +118,15 @@ def _skipped(absent: Collection[str]) -> list[str]:
     ]
 
 
-def _record(job: Job, absent: Collection[str]) -> None:
+def _save_absent(job: Job, absent: Collection[str]) -> None:
     if absent:
         job.master.keep(job.cluster, ABSENT, Absent(tuple(absent)))
     else:
         files.remove(job.master.folder_of(job.cluster) / ABSENT)
 
 
-def _fence(job: Job, absent: Collection[str]) -> JobStep:
-    """Return the step that lets the new cluster fence the ``absent`` hosts, and waits for that."""
+def _fencing_step(job: Job, absent: Collection[str]) -> JobStep:
+    """Return the step that waits for the started cluster to fence the ``absent`` hosts."""
 
     def missing() -> str:
         snapshot = job.look(job.needs)
@@ -152,7 +152,7 @@ def _fence(job: Job, absent: Collection[str]) -> JobStep:
 
 
 def stop_resources(job: Job) -> JobStep:
-    """Return the step that cancels all tasks, and stops all resources."""
+    """Return the step that cancels the VMs' background tasks, and stops all resources."""
     todo = job.ask(job.leader(), plan_stop_all, stopped=True)
     busy = [node.name for node in job.snapshot.nodes if busy_vms(job, node.name)]
     ended = (line for node in busy for line in busy_vms(job, node))
@@ -213,12 +213,16 @@ def start_resources(job: Job, gate: str = "") -> JobStep:
 
 
 def is_changing(job: Job) -> bool:
-    """Tell whether a deployment has begun to stop the cluster, and not started it again."""
+    """Return True if a deployment has begun to stop the cluster, and not yet restarted it."""
     return (job.master.folder_of(job.cluster) / CHANGING).exists()
 
 
 def _check_hosts(job: Job) -> list[str]:
-    """Return the dead hosts; raise Refused if another is missing, which the start would fence."""
+    """Exclude the dead hosts from the job, and return their names.
+
+    Raises Refused if another host is in maintenance or does not respond, since the start would
+    fence it, or if a deployment's stop is unfinished.
+    """
     recorded = job.master.cached(job.cluster, ABSENT, Absent) or Absent()
     down = {*dead(job.snapshot), *recorded.hosts}
     absent = [it for it in job.away() if it in down and not job.snapshot.node(it).answered]

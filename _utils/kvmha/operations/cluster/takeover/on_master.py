@@ -1,4 +1,7 @@
-"""Rebuild the former master's records from the nodes. No node is changed."""
+"""Taking over a cluster on a new Salt master, which rebuilds its records from the nodes.
+
+No node is changed.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +46,11 @@ def _plan(job: Job) -> Work:
     nodes = {node: host for node, host in seen.answers.items() if host.was_node or host.key}
     _check(seen, nodes)
     job.leave_out([node.name for node in job.cluster.nodes if node.name not in seen.answers])
-    steps = [_members(job, nodes), *_key(job, nodes), *_migration_keys(job, seen.answers)]
+    steps = [
+        _members_step(job, nodes),
+        *_key_steps(job, nodes),
+        *_migration_keys(job, seen.answers),
+    ]
     return Work(
         [step for step in steps if step.plan],
         confirm=name,
@@ -53,9 +60,9 @@ def _plan(job: Job) -> Work:
     )
 
 
-def _members(job: Job, nodes: Answers) -> JobStep:
+def _members_step(job: Job, nodes: Answers) -> JobStep:
     master, cluster = job.master, job.cluster
-    # A key that corosync needs is never made here. An unused one is, as in a deployment.
+    # Generate a key only if corosync does not use it, as a deployment would.
     keyed = {"kvmha_authkey"} if node_key.needs_key(cluster) else master.pillar
     proofs = partial(cluster_key.proofs, master, job.pillar, cluster)
     has_leases = any(host.leases for host in nodes.values())
@@ -69,8 +76,11 @@ def _members(job: Job, nodes: Answers) -> JobStep:
     return JobStep(todo, lambda: members.apply(master.config_folder, cluster, todo, owner=owner))
 
 
-def _key(job: Job, nodes: Answers) -> Iterator[JobStep]:
-    """The quorate nodes decide; in a stopped cluster, all do."""
+def _key_steps(job: Job, nodes: Answers) -> Iterator[JobStep]:
+    """Yield the step that copies corosync's key to this master, unless it has that key.
+
+    The key comes from the nodes with quorum; in a stopped cluster, all nodes must agree on it.
+    """
     master, cluster = job.master, job.cluster
     held = {node: host.key for node, host in nodes.items() if host.key}
     held = {node: key for node, key in held.items() if nodes[node].node.is_quorate} or held

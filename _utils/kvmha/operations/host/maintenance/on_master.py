@@ -1,6 +1,6 @@
 """Taking one host out of service and bringing it back.
 
-Each step is read from the cluster, so the same command continues a run that was killed.
+Each step is planned from the cluster's state, so the same command continues an interrupted run.
 """
 
 from __future__ import annotations
@@ -104,9 +104,9 @@ def _plan_return(job: Job, node: str) -> Work:
         back = job.ask(job.leader(), on_node.plan_standby, [node], reason="")
     else:
         back = _regaining_quorum(job, node)
-    ended = (cancellation(vm, work) for _, vm, work in _in_the_way(job, back))
+    ended = (cancellation(vm, work) for _, vm, work in _jobs_to_cancel(job, back))
     back = replace(back, impact=(*ended, *back.impact))
-    *joining, serving = return_steps(job, node, _missed(job, node)[0], back)
+    *joining, serving = return_steps(job, node, _missed_settings(job, node)[0], back)
     services = JobStep(Plan(), lambda: _install_services(job, node))
     memory = JobStep(Plan(), lambda: _record_memory(job, node))
     return Work(
@@ -124,8 +124,11 @@ def foreign_vms(job: Job, node: str) -> list[str]:
     return [vm for vm in here if not job.snapshot.active_on(job.snapshot.resource_of(vm))]
 
 
-def _unmounted_under(job: Job, node: str) -> list[str]:
-    """Pacemaker would kill these VMs. An interrupted adoption can leave one."""
+def _foreign_vms_on_mounts(job: Job, node: str) -> list[str]:
+    """Return a refusal for each VM on ``node`` that uses a cluster filesystem without Pacemaker.
+
+    Pacemaker's unmount would kill these VMs. An interrupted adoption can leave one.
+    """
     foreign = foreign_vms(job, node)
     return [
         f"{vm} uses a cluster filesystem, but is not in the cluster (hint: shut it down, or "
@@ -138,14 +141,18 @@ def _unmounted_under(job: Job, node: str) -> list[str]:
 def leave_steps(job: Job, node: str, reason: str) -> list[JobStep]:
     """Return the steps that take ``node`` out of service; raise Refused with all obstacles.
 
-    A host that is down already, and was fenced, is only marked: deployments then go on without it.
+    A host that is already down and fenced is only put in standby, so that deployments skip it.
     """
     observed, is_member, reasons = job.snapshot.node(node), job.snapshot.is_member(node), []
     if is_member:
         away = job.away()
         if not desired_restarts.keeps_quorum(job.cluster, node, *away):
             reasons.append(f"the other nodes would lose quorum without {', '.join([node, *away])}")
-        reasons += [*job.undeployed_votes(), *obstacles(job, node), *_unmounted_under(job, node)]
+        reasons += [
+            *job.undeployed_votes(),
+            *obstacles(job, node),
+            *_foreign_vms_on_mounts(job, node),
+        ]
         reasons += texts(problems_of(job.cluster, combined(job.cluster, job.snapshot), ("key",)))
     try:
         todo = job.ask(job.leader(without=[node]), on_node.plan_standby, [node], reason)
@@ -166,21 +173,27 @@ def leave_steps(job: Job, node: str, reason: str) -> list[JobStep]:
     )
     title = f"{node}: stopping the cluster services"
     leave = JobStep(stop, lambda: job.ask(node, on_node.hold), title, "vms" if is_member else "")
-    return [*_ending_jobs(job, node), empty, leave]
+    return [*_end_jobs_steps(job, node), empty, leave]
 
 
 def is_held(job: Job, node: str) -> bool:
-    """Return True if its services are known to be masked. Masking them again does no harm."""
+    """Return True if the cluster services of ``node`` are known to be masked.
+
+    Unknown counts as False, since masking them again does no harm.
+    """
     return bool((host := known(job.snapshot.node(node).host)) and host.held)
 
 
 def _jobs(job: Job, node: str) -> Mapping[str, str]:
-    """Return VM -> job. See ``sickness.blocking_tasks`` for a node that cannot read them."""
+    """Map each busy VM on ``node`` to its current job, such as a backup.
+
+    The result is empty if the node cannot read them; ``sickness.blocking_tasks`` reports that.
+    """
     return tasks.jobs if (tasks := known(job.snapshot.node(node).tasks)) else {}
 
 
 def busy_vms(job: Job, node: str) -> tuple[str, ...]:
-    """Return a sentence for each VM with a job on ``node``, and the job's fate."""
+    """Return a line for each busy VM on ``node``: whether its job is cancelled or waited for."""
     return tuple(
         cancellation(vm, work)
         if is_task(work)
@@ -189,16 +202,19 @@ def busy_vms(job: Job, node: str) -> tuple[str, ...]:
     )
 
 
-def _in_the_way(job: Job, todo: Plan) -> list[tuple[str, str, str]]:
-    """Return node, VM and job of each backup or proof of a VM that ``todo`` moves."""
+def _jobs_to_cancel(job: Job, todo: Plan) -> list[tuple[str, str, str]]:
+    """Return (node, VM, job) for each backup or backup test of a VM that ``todo`` moves."""
     found = (
         (it.name, vm, work) for it in job.cluster.nodes for vm, work in _jobs(job, it.name).items()
     )
     return [it for it in found if vm_resource(it[1]) in todo.placement and gives_way(it[2])]
 
 
-def _ending_jobs(job: Job, node: str) -> list[JobStep]:
-    """libvirt refuses to migrate a VM while it is backed up, or while its disks are merged."""
+def _end_jobs_steps(job: Job, node: str) -> list[JobStep]:
+    """Return the step that cancels or waits for the jobs of the VMs on ``node``, if any.
+
+    libvirt refuses to migrate a VM while it is backed up, or while its disks are merged.
+    """
 
     def end_jobs() -> None:
         job.ask(node, vacate, f"for the maintenance of {node}")
@@ -208,7 +224,10 @@ def _ending_jobs(job: Job, node: str) -> list[JobStep]:
 
 
 def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
-    """Return the reasons why ``node`` cannot leave. Skip health checks if it is in standby."""
+    """Return the reasons why ``node`` cannot leave service.
+
+    The cluster's health is not checked if the node is already in standby or maintenance mode.
+    """
     unfit = []
     if not job.snapshot.is_parked(node):
         unfit += job.problems(gate) + excuses.blamed(job.master, job.snapshot)
@@ -217,7 +236,7 @@ def obstacles(job: Job, node: str, gate: str = "vms") -> list[str]:
 
 
 def behind(job: Job, node: str) -> list[str]:
-    """Return the hosts whose replicated disks may still need the data on ``node``."""
+    """Return a refusal for each other host whose DRBD disks may still need data from ``node``."""
     hint = "wait until drbdadm status shows that it has synchronized"
     others = [it for it in job.snapshot.nodes if it.name != node]
     late = (it.name for it in others if (disks := known(it.redundancy)) and disks.is_behind)
@@ -228,7 +247,11 @@ def behind(job: Job, node: str) -> list[str]:
 
 
 def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[JobStep]:
-    """Return the steps that bring ``node`` back: ``missed`` settings, its start, and ``back``."""
+    """Return the steps that bring ``node`` back into service.
+
+    They apply the settings that it has ``missed``, start its cluster services, and end its standby,
+    whose plan is ``back``.
+    """
 
     def start() -> None:
         delay = needs_start_delay(job.snapshot, node)
@@ -260,7 +283,7 @@ def _regaining_quorum(job: Job, node: str) -> Plan:
 
 def _catch_up(job: Job, node: str) -> None:
     """Apply the settings that ``node`` has missed. The new snapshot shows if it is being fenced."""
-    missed, job.snapshot = _missed(job, node)
+    missed, job.snapshot = _missed_settings(job, node)
     if missed:
         job.master.progress(f"{node}: bringing its settings up to date")
         minions = [other.minion_id for other in job.cluster.nodes if other.name == node]
@@ -271,7 +294,7 @@ def _catch_up(job: Job, node: str) -> None:
 
 
 def _install_services(job: Job, node: str) -> Plan:
-    """Give the running ``node`` the services that it lacks, such as those for the boot."""
+    """Install the services that ``node`` lacks, if another host shows that they are deployed."""
     todo = job.ask(node, on_node.plan_services)
     others = sorted(set(job.master.in_service(job.cluster)) - {node})
     is_deployed = todo and any(not job.ask(name, on_node.plan_services) for name in others)
@@ -279,9 +302,10 @@ def _install_services(job: Job, node: str) -> Plan:
 
 
 def _record_memory(job: Job, node: str) -> Plan:
-    """Record the capacity of ``node``, which can tell only after it has joined whether that is due.
+    """Write the memory capacity of ``node`` to the CIB, if it is missing or outdated.
 
-    If no host has a capacity yet, placement by memory is not deployed.
+    The node can check that only after it has joined. If no host has a capacity yet, placement by
+    memory is not deployed, and nothing is written.
     """
 
     def due(name: str) -> tuple[Change, ...]:
@@ -295,11 +319,14 @@ def _record_memory(job: Job, node: str) -> Plan:
 
 
 def _standby(job: Job, node: str, reason: str) -> Plan:
-    """Begin or end the standby. VMs may have moved since the preview, so it is planned again."""
+    """Put ``node`` in standby, or end that if ``reason`` is empty.
+
+    This is planned again, because VMs may have moved since the preview.
+    """
     leader = job.leader(without=[node])
     todo = job.ask(leader, on_node.plan_standby, [node], reason)
     todo.refuse_above(job.allowed, job.command)
-    for host, vm, _ in () if reason else _in_the_way(job, todo):
+    for host, vm, _ in () if reason else _jobs_to_cancel(job, todo):
         job.ask(host, make_way, vm)
     if not reason and (reasons := failing_moves(job, todo)):
         text = f"{node} stays in standby, because VMs would move to it:"
@@ -308,7 +335,7 @@ def _standby(job: Job, node: str, reason: str) -> Plan:
     return job.ask(leader, on_node.set_standby, [node], reason, todo.digest)
 
 
-def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
+def _missed_settings(job: Job, node: str) -> tuple[Plan, Snapshot]:
     """Return the settings that the others got while ``node`` was away, and a new snapshot.
 
     Raises Refused where the others lack them, too: the node would join with other settings.
@@ -323,7 +350,10 @@ def _missed(job: Job, node: str) -> tuple[Plan, Snapshot]:
 
 
 def _missed_runtime(whole: cluster_plan.ClusterPlan, node: str, away: Collection[str]) -> Plan:
-    """Return the runtime's files that only ``node`` lacks, unless a setting would come along."""
+    """Return the files of kvmha's runtime that only ``node`` lacks.
+
+    The plan is empty if installing them would also apply a pending setting.
+    """
     own = [line.change for line in whole.lines if node in line.who]
     if not all(change.address.startswith(UPKEEP) for change in own):
         return Plan()

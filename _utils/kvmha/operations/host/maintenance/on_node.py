@@ -17,13 +17,16 @@ if TYPE_CHECKING:
 
 @looks
 def plan_standby(here: NodeContext, hosts: Sequence[str], reason: str) -> Plan:
-    """Plan the standby of ``hosts``, or without a ``reason`` its end."""
+    """Plan to put ``hosts`` in standby, or to end their standby if ``reason`` is empty."""
     return standby.plan(here.runner, standby.standby(hosts, reason))
 
 
 @acts
 def set_standby(here: NodeContext, hosts: Sequence[str], reason: str, expect: str | None) -> Plan:
-    """Apply ``plan_standby``. Always wait for the moves: a killed run may have begun them."""
+    """Put ``hosts`` in standby, or end it if ``reason`` is empty; wait until resources have moved.
+
+    It waits even if nothing changes, because an interrupted run may have begun the moves.
+    """
     return standby.apply(here.runner, standby.standby(hosts, reason), expect, here.tell)
 
 
@@ -59,19 +62,19 @@ def start(here: NodeContext, *, delay: bool) -> None:
 
 @looks
 def plan_services(here: NodeContext) -> Plan:
-    """Return the services that this node lacks."""
+    """Plan the installation and start of the services that this node lacks."""
     return _services(here).plan()
 
 
 @acts
 def install_services(here: NodeContext, expect: str) -> Plan:
-    """Apply ``plan_services``."""
+    """Install and start the missing services; ``expect`` is the digest of ``plan_services``."""
     return _services(here).apply_guarded(expect)
 
 
 @looks
 def plan_memory(here: NodeContext) -> Plan:
-    """Return the change of this node's capacity in the CIB."""
+    """Plan the update of this node's memory capacity in the CIB."""
     return room.plan(here.runner, here.cluster, here.node, room.ordinary_memory())
 
 

@@ -27,7 +27,7 @@ from kvmha.operations.vm.migration.starts import failing_returns
 
 _REASON = "patch"
 _WINDOW = "after the first host, those that would not finish by {:%Y-%m-%d %H:%M} are skipped"
-_MOST = 5  # packages that a line names
+_MAX_NAMES = 5  # packages that a line names
 
 
 def apply(
@@ -54,7 +54,7 @@ def apply(
 
 
 def _plan(job: Job, until: str, end: datetime | None) -> Work:
-    turns, now = _turns(job), job.master.world.now
+    turns, now = _host_plans(job), job.master.world.now
     if not turns:
         return Work(notes=["all hosts are up to date"])
     longest = 0.0
@@ -97,11 +97,11 @@ def _check(job: Job, hosts: list[str], begun: list[str]) -> None:
     if not begun:  # a host that is half-way comes back first
         refuse(texts(sickness.harmed(job.cluster, job.snapshot, hosts, later=True)))
         refuse(texts(failing_returns(job, hosts)))
-    maintenance.leave_steps(job, hosts[0], _REASON)  # refuses a cluster that is not well
+    maintenance.leave_steps(job, hosts[0], _REASON)  # refuses an unhealthy cluster
 
 
-def _turns(job: Job) -> dict[str, Plan]:
-    """Return the plan of each host with something to do; one that a run left half-way first."""
+def _host_plans(job: Job) -> dict[str, Plan]:
+    """Return a plan for each host to update; a host that an earlier run left half-way is first."""
     snapshot, names = job.snapshot, [node.name for node in job.cluster.nodes]
     begun = [name for name in names if snapshot.reason_of(name) == _REASON]
     parked = [name for name in names if snapshot.is_parked(name) and name not in begun]
@@ -118,11 +118,13 @@ def _turns(job: Job) -> dict[str, Plan]:
     leader = job.leader()
     moves = job.ask(leader, plan_turns, hosts)
     refuse([f"{leader}: invalid response: no plan for {it}" for it in hosts if it not in moves])
-    return {it: _turn(it, updates[it], moves[it], maintenance.busy_vms(job, it)) for it in hosts}
+    return {
+        it: _host_plan(it, updates[it], moves[it], maintenance.busy_vms(job, it)) for it in hosts
+    }
 
 
-def _turn(node: str, updates: Plan, moves: Plan, busy: tuple[str, ...]) -> Plan:
-    """Return one change for all that is done to ``node``, at the price of its ``moves``."""
+def _host_plan(node: str, updates: Plan, moves: Plan, busy: tuple[str, ...]) -> Plan:
+    """Summarize the update of ``node`` as one change, with the disruption of its VMs' ``moves``."""
     hits = tuple(sorted({name for change in moves.changes for name in change.hits}))
     change = Change(Action.RUN, f"host:{node}", None, _summary(updates), moves.disruption, hits)
     return Plan((change,), impact=tuple(f"for {node}: {line}" for line in (*busy, *moves.impact)))
@@ -132,8 +134,8 @@ def _summary(updates: Plan) -> str:
     names = [
         change.address.partition(":")[2] for change in updates.changes if change.address != REBOOT
     ]
-    more = f" and {len(names) - _MOST} more" if len(names) > _MOST else ""
-    install = f"update packages: {', '.join(names[:_MOST])}{more}" if names else "no updates"
+    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+    install = f"update packages: {', '.join(names[:_MAX_NAMES])}{more}" if names else "no updates"
     return f"{install}; {'reboot' if _needs_reboot(updates) else 'reboot if needed'}"
 
 
@@ -142,7 +144,7 @@ def _needs_reboot(updates: Plan) -> bool:
 
 
 def _patch(job: Job, node: str) -> tuple[str, Mapping[str, Placement]]:
-    """Take ``node`` out, update it and bring it back; return a summary, and the moves."""
+    """Take ``node`` out of service, update it and bring it back; return a summary and the moves."""
     _wait_for_replicas(job, node)
     out = perform(job, maintenance.leave_steps(job, node, _REASON))  # refuses new problems
     job.master.progress(f"{node}: installing updates")
@@ -157,7 +159,7 @@ def _patch(job: Job, node: str) -> tuple[str, Mapping[str, Placement]]:
 
 
 def _wait_for_replicas(job: Job, node: str) -> None:
-    """Wait until the host before ``node`` has caught up with the writes that it missed."""
+    """Wait until DRBD on the other hosts has synchronized, so that ``node`` can leave."""
 
     def missing() -> str:
         job.look(maintenance.NEEDS)

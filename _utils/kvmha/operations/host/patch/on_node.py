@@ -21,14 +21,17 @@ _FLAGS = ("run/reboot-needed", "run/reboot-required")  # of libzypp, and of Debi
 
 @immutable
 class Updated:
-    """The number of updated ``packages``."""
+    """The result of an update: the number of updated packages, and whether to reboot."""
 
     packages: int
     needs_reboot: bool
 
 
 def plan(installed: Mapping[str, str], offered: Mapping[str, str], root: Path = Path("/")) -> Plan:
-    """Return the updates, and REBOOT where earlier ones need it; both take {package: version}."""
+    """Plan the package updates, and a reboot if earlier updates still need one.
+
+    ``installed`` and ``offered`` map package names to versions.
+    """
     changes = [
         Change(Action.UPDATE, f"package:{name}", installed.get(name), version)
         for name, version in sorted(offered.items())
@@ -79,7 +82,10 @@ def update(here: NodeContext) -> Updated:
 
 @acts
 def reboot(here: NodeContext) -> str:
-    """Reboot a node in maintenance once its minion has answered; return the current boot ID."""
+    """Schedule the reboot of a node in maintenance; return the current boot ID.
+
+    The reboot is delayed by five seconds, so that the minion can respond.
+    """
     refuse_in_service(here.runner, here.node)
     timer = ["--on-active=5s", "--timer-property=AccuracySec=1s"]
     here.runner.run(["systemd-run", "--quiet", "--collect", *timer, "systemctl", "reboot"])

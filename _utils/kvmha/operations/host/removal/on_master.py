@@ -1,7 +1,7 @@
-"""Nodes that left the pillar: their VMs move, they stop for good, and their ids are retired.
+"""Removing the nodes that have left the pillar: move their VMs, stop them, and retire their IDs.
 
-It is the first step of a deployment, while the master still knows their minions. The nodes that
-stay forget them afterwards, by their own states.
+This is the first step of a deployment, while the master still knows their minions. The remaining
+nodes drop them from their configuration later, in their own states.
 """
 
 from __future__ import annotations
@@ -41,9 +41,11 @@ _RETIRED = "retired_ids.json"
 
 @dataclass
 class _Removal:
-    """``ids`` ({node: id}) leave, ``running`` among them are emptied by ``standby``.
+    """The nodes to remove, and the plans for that.
 
-    ``leaves`` are the plans of those that answer, by minion.
+    ``ids`` maps their names to node IDs. ``running`` are those that are still members, and
+    ``standby`` moves their VMs away. ``leaves`` has the departure plan of each minion that
+    responds.
     """
 
     ids: dict[str, str] = field(default_factory=dict)
@@ -61,14 +63,14 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
 
 def of_snapshot(master: Master, pillar: str, cluster: ClusterSpec, snapshot: Snapshot) -> Plan:
-    """Return the same from ``snapshot``; raise Refused where ``nodes`` cannot change so."""
+    """Plan the removal of nodes from ``snapshot``; raise Refused if the new node list is unsafe."""
     return preview(_steps(Job(master, pillar, cluster, snapshot)))
 
 
 def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Apply ``plan``. Nodes stop one at a time, so that the rest always has quorum."""
+    """Remove the nodes that have left the pillar, one at a time, so that the rest keeps quorum."""
     job = Job.of(master, spec, NEEDS)
     steps = _steps(job)
     preview(steps).refuse_stale(expect)
@@ -88,7 +90,7 @@ def _removal(job: Job) -> _Removal:
         raise Refused("\n".join(doubts), hint="salt-run kvmha.status")
     silent = job.master.run.absent
     fenced = {name for name in removal.ids if is_fenced(job.snapshot, name)}
-    # Only the minion of a host that answers can tell its node's name.
+    # Only the minion of a host that responds can report its node's name.
     dead = {*minions} if fenced == {*removal.ids} else {*minions} & fenced
     asked = [minion for minion in minions if removal.ids and minion not in silent]
     reasons = []
@@ -100,7 +102,11 @@ def _removal(job: Job) -> _Removal:
             incidents.remember_answer(job.master, minion, {"power_cuts": answer.power_cuts})
             reasons += [reset(name, answer.nowayout)] if answer.nowayout else []
             reasons += _paused(job, name, answer.paused)
-    reasons += [*_objections(job, removal), *_reused_ids(job, removal.ids), *_too_many(job)]
+    reasons += [
+        *_objections(job, removal),
+        *_reused_ids(job, removal.ids),
+        *_too_many_new_nodes(job),
+    ]
     reasons += _tasks(job, removal.running)
     if removal.ids:  # the removal may be what leaves a VM with one node
         reasons += texts(implied_pins(job.cluster))
@@ -148,7 +154,7 @@ def _leave(job: Job, minion: str, leave: Plan, *, is_running: bool) -> JobStep:
 
 
 def _retire(job: Job, removal: _Removal) -> JobStep:
-    def still_there() -> str:  # by the word of those that stay
+    def still_there() -> str:  # as the remaining nodes see it
         now = job.look(BASIC)
         if not now.each(Membership):
             return "\n".join(now.unknown(Aspect.MEMBERSHIP))
@@ -177,7 +183,7 @@ def _retire(job: Job, removal: _Removal) -> JobStep:
 
 
 def _pinned(standby: Plan, nodes: Collection[str]) -> list[str]:
-    """Return the VMs that would wait for a node that never returns."""
+    """Return a refusal for each VM that can only run on one of the ``nodes`` being removed."""
     return [
         f"{vm_name_of(resource)} is still pinned to {before[0]} (hint: put that node back "
         "into nodes, and deploy the change of the VM first)"
@@ -187,14 +193,17 @@ def _pinned(standby: Plan, nodes: Collection[str]) -> list[str]:
 
 
 def _paused(job: Job, node: str, paused: Collection[str]) -> Iterator[str]:
-    """No snapshot has the domains of a node that has left the pillar."""
+    """Yield a refusal for each of the ``paused`` VMs that Pacemaker runs on ``node``.
+
+    The caller supplies them: the snapshot has no domains of a node that has left the pillar.
+    """
     for vm in paused if not job.snapshot.is_parked(node) else ():
         if node in job.snapshot.active_on(job.snapshot.resource_of(vm)):
             yield f"{vm} is paused on {node} (hint: run virsh resume {vm} there)"
 
 
 def _tasks(job: Job, nodes: Collection[str]) -> Iterator[str]:
-    """Yield the tasks that ``nodes`` would lose, as the nodes that stay see them."""
+    """Yield a refusal for each running VM task that the removal of ``nodes`` would abort."""
     for filesystem in job.cluster.storage.filesystems if nodes else ():
         mount = filesystem.mount
         readers = [
@@ -226,7 +235,10 @@ def _objections(job: Job, removal: _Removal) -> Iterator[str]:
 
 
 def _reused_ids(job: Job, leaving: Mapping[str, str]) -> Iterator[str]:
-    """DLM and Pacemaker know nodes by id, and would take a new host for the old one."""
+    """Yield a refusal for each node that has the ID of a removed node.
+
+    DLM and Pacemaker identify nodes by ID, and would take a new host for the old one.
+    """
     taken = retired_ids(job) | {number: name for name, number in leaving.items()}
     used = [int(number) for number in taken if number.isdigit()]
     free = max([*used, *(node.id for node in job.cluster.nodes)]) + 1
@@ -235,8 +247,11 @@ def _reused_ids(job: Job, leaving: Mapping[str, str]) -> Iterator[str]:
             yield f"{node.name}: id {node.id} was used by {former} (hint: id: {free})"
 
 
-def _too_many(job: Job) -> Iterator[str]:
-    """New nodes count before they vote: the members must have quorum without them."""
+def _too_many_new_nodes(job: Job) -> Iterator[str]:
+    """Yield a refusal if adding this many nodes at once would cost the cluster its quorum.
+
+    New nodes raise the expected votes before they join.
+    """
     away = job.away()
     views = (node.crm for node in job.snapshot.nodes if node.is_quorate)
     in_use = any(isinstance(view, Unknown) or view.resources for view in views)
@@ -248,18 +263,22 @@ def _too_many(job: Job) -> Iterator[str]:
 
 
 def former_minions(master: Master, cluster: ClusterSpec) -> list[str]:
-    """Return the minions that the master knows as nodes, and the pillar no longer does."""
+    """Return the minions that the master has recorded as nodes, but that have left the pillar."""
     known = members.read(master.config_folder).get(cluster.cluster.name, frozenset())
     return sorted(known - {node.minion_id for node in cluster.nodes})
 
 
 def _former(job: Job, minions: list[str]) -> Nodes:
-    """Return ``minions`` that are no nodes any more, and may have no pillar."""
+    """Return a client for ``minions`` that have left the cluster, and may lack a pillar."""
     return replace(job.nodes, minions={minion: minion for minion in minions}, pillar="")
 
 
 def _departures(job: Job, minions: list[str], dead: set[str]) -> dict[str, Departure | Unknown]:
-    """Ask them for their plans. No deployment has given them the master's version of kvmha."""
+    """Ask the removed ``minions`` for their departure plans.
+
+    No deployment has given them the master's version of kvmha, so one that fails is synchronized
+    and asked again.
+    """
     nodes, cluster = _former(job, minions), job.cluster.cluster.name
     waits = dict.fromkeys(dead, Wait.BRIEFLY)
     answers = nodes.try_until(lambda _: waits, minions, plan_departure, cluster)

@@ -33,10 +33,10 @@ _NEEDS = gates.gate("vms").needs
 
 
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return the nodes whose cluster services must restart for new settings, and the impact.
+    """Plan the restart of the cluster services on each node that needs it for new settings.
 
-    Where *cluster_stop* is not allowed, notes name the nodes and the command. Without SBD disks
-    the plan ends with the time that the cluster waits for a lost node, where it may be shorter.
+    If *cluster_stop* is not allowed, notes name the nodes and the command instead. With diskless
+    SBD, the plan's last change shortens the wait for a lost node's watchdog, where possible.
     """
     return _plans(master, *master.cluster(spec))[0].to_dict()
 
@@ -44,7 +44,7 @@ def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def apply(
     master: Master, spec: dict[str, Any] | None = None, expect: str | None = None
 ) -> dict[str, Any]:
-    """Restart the cluster services of one node after the other, as ``plan`` says.
+    """Restart the cluster services of one node after the other, as planned by ``plan``.
 
     The next node's turn comes when the one before is online, all nodes have quorum, and
     filesystems and VMs are no worse than before. Raises KvmhaError, with the other nodes untouched,
@@ -70,7 +70,7 @@ def _plans(master: Master, pillar: str, cluster: ClusterSpec) -> tuple[Plan, dic
 
 
 def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[str, Plan]) -> Plan:
-    """Return the plan of the cluster by those of its nodes, ``kvmha.restart_plan``."""
+    """Combine the restart plans of the ``nodes`` (``kvmha.restart_plan``) into one plan."""
     if out := master.run.out:
         text = f"the restart of its cluster services waits until {', '.join(out)} is back"
         return Plan(notes=tuple(f"{node}: {text}" for node, plan in nodes.items() if plan))
@@ -82,14 +82,14 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
             text = f"no cluster services restart; correct this, then: {desired_restarts.COMMAND}"
             return Plan(notes=(text, *reasons))
         for node in turns:
-            if reasons := _failing_moves(job, node):  # a later stage may be their cure
+            if reasons := _failing_moves(job, node):  # a later stage may fix the cause
                 text = f"no cluster services restart, because VMs could not leave {node}"
                 return Plan(
                     notes=(f"{text}; correct this, then: {desired_restarts.COMMAND}", *reasons)
                 )
     if not cluster.fencing.diskless or len(plan.changes) < sum(map(bool, nodes.values())):
         return plan
-    # Every node will run with the watchdog that the pillar says: only now may the CIB follow it.
+    # The CIB may get the shorter wait only once every node has the pillar's watchdog timeout.
     shorter = _fencing(master, pillar, cluster)
     if desired_restarts.shortens(shorter):
         plan = replace(Plan.joined([plan, shorter]), notes=plan.notes)
@@ -97,7 +97,7 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
 
 
 def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
-    """Return the CIB's fencing changes; none if unknown, which the stage of fencing reports."""
+    """Return the CIB's fencing changes; empty if unknown, since the fencing stage reports that."""
     leader = leader_of_run(master, pillar, cluster)
     nodes = Nodes.of(master, pillar, cluster)
     answer = nodes.try_each([leader], on_node.plan_shorter_wait)[leader]
@@ -166,7 +166,7 @@ def _failing_moves(job: Job, node: str) -> list[str]:
 
 
 def _check_gates(job: Job) -> tuple[list[str], list[str]]:
-    """Return the problems at the gate of membership, and those at the other gates."""
+    """Return the cluster's membership problems, and its other health problems."""
     away = gates.gate("quorate").problems(job.cluster, job.snapshot)
-    others = gates.gate("vms").problems(job.cluster, job.snapshot)  # looks at all
+    others = gates.gate("vms").problems(job.cluster, job.snapshot)  # includes the other gates
     return texts(away), texts(problem for problem in others if problem not in away)

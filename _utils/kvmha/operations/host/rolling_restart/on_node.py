@@ -18,7 +18,7 @@ def plan_restart(here: NodeContext) -> Plan:
 
 @acts
 def restart_services(here: NodeContext, expect: str) -> None:
-    """Apply ``plan_restart``, whose digest is ``expect``."""
+    """Restart this node's cluster services; ``expect`` is the digest of ``plan_restart``."""
     handlers.restart.Restart(StepContext.of(here.minion)).apply_guarded(expect)
 
 
@@ -36,7 +36,7 @@ def plan_shorter_wait(here: NodeContext) -> Plan:
 
 @acts
 def shorten_wait(here: NodeContext, allow: Mapping[str, str]) -> None:
-    """Apply ``plan_shorter_wait``, within ``allow``."""
+    """Shorten the CIB's wait for watchdog fencing, if ``allow`` permits the disruption."""
     _shorter_wait(here).commit(None, allow)
 
 

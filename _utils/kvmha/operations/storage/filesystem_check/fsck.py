@@ -20,7 +20,7 @@ from kvmha.stack.storage.gfs2 import gfs2
 
 LOGS = Path("/var/log/kvmha")
 _PROGRAMS = {"ocfs2": "fsck.ocfs2", "gfs2": "fsck.gfs2", "ext4": "e2fsck", "xfs": "xfs_repair"}
-_SECONDS = 14 * 24 * 3600  # a repair that is cut short can do more harm than any wait
+_SECONDS = 14 * 24 * 3600  # an interrupted repair can do more harm than any wait
 _LINES = 12  # of the output, in a result
 _ROUTINE = re.compile(r"Pass \d|Phase \d|Starting |- |\w+ completed in |All passes succeeded")
 _OCFS2_QUESTION = re.compile(r"\[[A-Z0-9_]+\] ")
@@ -42,7 +42,7 @@ _REPLAY = ("unshare", "--mount", "sh", "-c", 'mount -t xfs "$0" /tmp && umount /
 
 @immutable
 class Outcome:
-    """A program's exit status and last lines, and whether it has found nothing wrong.
+    """The result of an fsck run: its exit status, its last lines, and whether it found no errors.
 
     ``has_unlinked`` means that a clean GFS2 has deleted files whose space is not free yet.
     """
@@ -55,12 +55,12 @@ class Outcome:
 
 
 def log_of(filesystem: Filesystem) -> Path:
-    """Return the file with the output of all its checks and repairs on this host."""
+    """Return the path of this host's log of all checks and repairs of ``filesystem``."""
     return LOGS / f"fsck-{filesystem.name}.log"
 
 
 def require_program(runner: Runner, filesystem: Filesystem) -> None:
-    """Raise CommandFailed unless the program for ``filesystem`` is installed."""
+    """Raise CommandFailed unless the fsck program for ``filesystem`` is installed."""
     runner.run([_PROGRAMS[filesystem.type], "-V"], ok=None)
 
 
@@ -76,7 +76,7 @@ def check(runner: Runner, filesystem: Filesystem) -> Outcome:
 
 
 def repair(runner: Runner, filesystem: Filesystem) -> Outcome:
-    """Accept every repair that the program offers. Only a ``check`` shows whether that worked."""
+    """Run fsck and accept every repair. Only a later ``check`` shows whether that worked."""
     if filesystem.type != "xfs":
         return _run(runner, filesystem, [_PROGRAMS[filesystem.type], "-y", "-f"])
     outcome = _run(runner, filesystem, ["xfs_repair"])
@@ -87,7 +87,10 @@ def repair(runner: Runner, filesystem: Filesystem) -> Outcome:
 
 
 def _run(runner: Runner, filesystem: Filesystem, command: Sequence[str]) -> Outcome:
-    """The program writes to the log itself, so that it outlives a minion that is killed."""
+    """Run ``command`` on the filesystem's device, and evaluate its output.
+
+    The program writes directly to the log file, so that it survives if the minion is killed.
+    """
     argv, path = [*command, filesystem.device], log_of(filesystem)
     runner.run(["blockdev", "--flushbufs", filesystem.device])  # other hosts have written to it
     files.make_folder(LOGS)

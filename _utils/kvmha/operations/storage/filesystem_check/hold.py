@@ -1,4 +1,7 @@
-"""The ban that keeps a filesystem unmounted. Its VMs follow it, and keep their target roles."""
+"""The location constraint that keeps a filesystem unmounted during its check.
+
+The VMs on it stop and start with it, and keep their target roles.
+"""
 
 from __future__ import annotations
 
@@ -26,32 +29,32 @@ from kvmha.stack.storage import storage
 
 @looks
 def is_held(here: NodeContext, name: str) -> bool:
-    """Return True if the filesystem ``name`` has the ban."""
+    """Return True if a check's location constraint bans the filesystem ``name`` from all hosts."""
     return bool(parse(pacemaker.require_cib(here.runner)).xpath("//*[@id=$id]", id=_ban(name)))
 
 
 @looks
 def plan_hold(here: NodeContext, name: str) -> Plan:
-    """Return the unmount, and the VMs that it stops."""
+    """Plan the unmount of the filesystem ``name`` on all hosts, with the VMs that this stops."""
     return _propose_hold(here, name, pacemaker.require_cib(here.runner)).plan
 
 
 @acts
 def hold(here: NodeContext, name: str, approved: Plan) -> Plan:
-    """Ban the filesystem from all hosts, and wait for its stop."""
+    """Ban the filesystem ``name`` from all hosts, and wait until it is unmounted."""
     edit = partial(_propose_hold, here, name)
     return transition(here.runner, edit, no_worse_than(approved), here.tell)
 
 
 @looks
 def plan_release(here: NodeContext, name: str) -> Plan:
-    """Return the mount, and the VMs that it starts."""
+    """Plan the mount of the filesystem ``name`` after its check, with the VMs that this starts."""
     return _propose_release(here, name, pacemaker.require_cib(here.runner)).plan
 
 
 @acts
 def release(here: NodeContext, name: str, approved: Plan) -> Plan:
-    """Lift the ban, and wait; raise KvmhaError if the mount or one of its VMs fails to start."""
+    """Remove the filesystem's ban, and wait; raise KvmhaError if its mount or a VM fails."""
     edit = partial(_propose_release, here, name)
     done = transition(here.runner, edit, no_worse_than(approved), here.tell)
     root, status = parse(pacemaker.require_cib(here.runner)), pacemaker.status(here.runner)
@@ -68,7 +71,7 @@ def _propose_hold(here: NodeContext, name: str, base: str) -> Proposal:
 
     def change(root: Any) -> None:
         _refuse_undeployed(root, filesystem)
-        _lift(root, name)
+        _remove_constraints(root, name)
         constraints, ban = root.find("configuration/constraints"), _ban(name)
         everywhere = E.expression(id=f"{ban}.node", attribute="#uname", operation="defined")
         rule = E.rule(everywhere, id=f"{ban}.rule", score="-INFINITY")
@@ -90,7 +93,7 @@ def _propose_hold(here: NodeContext, name: str, base: str) -> Proposal:
 def _propose_release(here: NodeContext, name: str, base: str) -> Proposal:
     filesystem, root = storage.filesystem(here.cluster, name), parse(base)
     proposal = replace(
-        propose(here.runner, base, partial(_lift, name=name)),
+        propose(here.runner, base, partial(_remove_constraints, name=name)),
         subjects=_with_dependents(root, filesystem),
         retries=_failed(root, filesystem),
     )
@@ -99,7 +102,10 @@ def _propose_release(here: NodeContext, name: str, base: str) -> Proposal:
 
 
 def _refuse_undeployed(root: Any, filesystem: Filesystem) -> None:
-    """Otherwise one disk would be unmounted, and another one repaired."""
+    """Raise Refused if the filesystem's resource in the CIB differs from the pillar.
+
+    Otherwise one disk would be unmounted, and another one repaired.
+    """
     pairs = settings.resource(root, f"fs-{filesystem.name}").iterfind("instance_attributes/nvpair")
     params = {pair.get("name"): pair.get("value") for pair in pairs}
     wanted = {"device": filesystem.device, "fstype": filesystem.type, "directory": filesystem.mount}
@@ -118,7 +124,7 @@ def _failed(root: Any, filesystem: Filesystem) -> tuple[str, ...]:
     return tuple(it for it in _with_dependents(root, filesystem) if history.fail_counts(root, it))
 
 
-def _lift(root: Any, name: str) -> None:
+def _remove_constraints(root: Any, name: str) -> None:
     for item in root.xpath("//rsc_location[@id=$ban or @id=$pin]", ban=_ban(name), pin=_pin(name)):
         item.getparent().remove(item)
 

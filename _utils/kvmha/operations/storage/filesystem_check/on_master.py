@@ -46,13 +46,13 @@ def apply(
 def _check_users(job: Job, name: str, checker: str, todo: Plan) -> None:
     """Raise Refused if the filesystem has users other than the VMs that ``todo`` stops."""
     stopping = tuple(job.snapshot.adopted.get(it, it) for it in todo.interrupted)
-    found = job.ask_each(_heard(job), on_node.obstacles, name, stopping, checker)
+    found = job.ask_each(_responding(job), on_node.obstacles, name, stopping, checker)
     users = (user for of_host in found.values() for user in of_host)
     refuse([f"{name} is in use by {user} (hint: end that first)" for user in users])
 
 
 def _check_hosts(job: Job, name: str) -> None:
-    refuse(_unheard(job, name))
+    refuse(_unresponsive_hosts(job, name))
 
 
 def _plan_fsck(job: Job, filesystem: Filesystem, *, repair: bool) -> Work:
@@ -108,7 +108,7 @@ def _mount(job: Job, name: str) -> JobStep:
 
 
 def _perform_fsck(job: Job, filesystem: Filesystem, checker: str, change: Change) -> Plan:
-    """Run the check or the repair that ``change`` has announced."""
+    """Run fsck on the host ``checker``: a repair or a read-only check, depending on ``change``."""
     name, is_repair = filesystem.name, change.disruption is Disruption.DATA_LOSS
     job.look(BASIC)
     active = [f"Pacemaker still has {name} on {it}" for it in job.snapshot.active_on(f"fs-{name}")]
@@ -138,7 +138,7 @@ def _perform_fsck(job: Job, filesystem: Filesystem, checker: str, change: Change
 
 
 def _checker(job: Job, filesystem: Filesystem) -> str:
-    """Return a host with the filesystem's volume, and with DLM if fsck.ocfs2 takes its locks."""
+    """Choose the host for fsck: one with the volume active, or with DLM if fsck.ocfs2 needs it."""
     needed = lvm.base(job.cluster, filesystem.device.removeprefix("/dev/"))
     if not needed and filesystem.type == "ocfs2" and job.cluster.storage.needs_dlm(filesystem):
         needed = "dlm"
@@ -152,17 +152,20 @@ def _checker(job: Job, filesystem: Filesystem) -> str:
 
 def _users(job: Job, name: str) -> list[str]:
     """Return a sentence for each host that may use the filesystem's disk."""
-    uses = job.ask_each(_heard(job), on_node.use, name)
-    return [*_unheard(job, name), *(f"{node}: {name} is {it}" for node, it in uses.items() if it)]
+    uses = job.ask_each(_responding(job), on_node.use, name)
+    return [
+        *_unresponsive_hosts(job, name),
+        *(f"{node}: {name} is {it}" for node, it in uses.items() if it),
+    ]
 
 
-def _heard(job: Job) -> list[str]:
+def _responding(job: Job) -> list[str]:
     return [node.name for node in job.snapshot.nodes if node.answered]
 
 
-def _unheard(job: Job, name: str) -> list[str]:
-    """Return a sentence for each silent host that was not fenced, and has not left cleanly."""
-    silent = (it.name for it in job.cluster.nodes if it.name not in _heard(job))
+def _unresponsive_hosts(job: Job, name: str) -> list[str]:
+    """Return a refusal for each unresponsive host that was neither fenced nor shut down cleanly."""
+    silent = (it.name for it in job.cluster.nodes if it.name not in _responding(job))
     return [
         f"{node} does not respond, and may use {name} (hint: start its salt-minion, or fence it)"
         for node in silent

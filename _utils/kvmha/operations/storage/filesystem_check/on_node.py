@@ -25,9 +25,10 @@ _SECONDS = 10.0
 
 @looks
 def obstacles(here: NodeContext, name: str, stopping: tuple[str, ...], checker: str) -> list[str]:
-    """Return the users that the unmount would kill, or fail on, once the VMs ``stopping`` are off.
+    """Return the users of the filesystem on this host that its unmount would kill, or fail on.
 
-    Raises KvmhaError if this host is the ``checker``, and lacks the disk or the program.
+    The VMs in ``stopping`` do not count, since they are shut down first. Raises KvmhaError if this
+    host is the ``checker``, and lacks the disk or the fsck program.
     """
     filesystem = storage.filesystem(here.cluster, name)
     if here.node == checker:
@@ -72,5 +73,5 @@ def run_fsck(here: NodeContext, name: str, repair: bool) -> fsck.Outcome:
     if not repair:
         return fsck.check(here.runner, filesystem)
     if filesystem.type == "ocfs2" and here.cluster.storage.needs_dlm(filesystem):
-        ocfs2.ready_kernel(here.runner)  # a mount does that, and there was none since a reboot
+        ocfs2.ready_kernel(here.runner)  # normally done by the first mount after a reboot
     return fsck.repair(here.runner, filesystem)

@@ -1,1 +1,1 @@
-"""Taking a filesystem that has left the pillar out of the cluster."""
+"""Removing a filesystem from the cluster after it has left the pillar."""

@@ -1,4 +1,4 @@
-"""Filesystems that left the pillar: unmounted once no host uses them. Their data stays."""
+"""Unmounting the filesystems that have left the pillar, once unused. Their data is kept."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.storage.filesystem_removal import on_node
 from kvmha.stack.resources.overlay import flatten
 
-_MOST = 8  # users in a refusal
+_MAX_USERS = 8  # users in a refusal
 _HINT = (
     "put it back into storage.filesystems, and move or end these first: see "
     "docs/how-to/filesystems.md#remove-a-filesystem; unmanaged: keep leaves it mounted"
@@ -22,17 +22,17 @@ _HINT = (
 
 
 def of_job(job: Job) -> Plan:
-    """Return the removals; raise Refused for a filesystem that is in use."""
+    """Plan the removal of filesystems that have left the pillar; raise Refused if one is in use."""
     return Plan.joined(_plans(job).values())
 
 
 def plan(master: Master) -> dict[str, Any]:
-    """Return ``of_job`` for the step of a deployment."""
+    """Plan the removal of filesystems that have left the pillar, as a step of a deployment."""
     return of_job(_job(master)).to_dict()
 
 
 def apply(master: Master, expect: str | None = None) -> dict[str, Any]:
-    """Ask all hosts again, and do what ``plan`` says."""
+    """Check again that the former filesystems are unused, then remove them from the cluster."""
     job = _job(master)
     plans = _plans(job)
     todo = Plan.joined(plans.values())
@@ -57,14 +57,17 @@ def _plans(job: Job) -> dict[str, Plan]:
             todo = job.ask(job.leader(), on_node.plan, resource)
             plans[resource] = replace(todo, notes=(f"{mount} is unmounted; its data stays",))
         elif hosts:  # else it may be lost, and must not block the deployment that replaces it
-            listed = printable.some(list(dict.fromkeys(users)), _MOST)
+            listed = printable.some(list(dict.fromkeys(users)), _MAX_USERS)
             text = f"{mount} is not in the pillar, but is still in use by {listed}"
             raise Refused(text, hint=_HINT)
     return plans
 
 
 def _former(job: Job) -> dict[str, str]:
-    """Return resource -> mount point. No node is asked unless there may be one."""
+    """Map the resource of each filesystem that has left the pillar to its mount point.
+
+    No node is queried unless the cluster's status shows a candidate.
+    """
     cluster, view = job.cluster, job.snapshot.quorate_view
     if view is None or cluster.unmanaged == "keep":
         return {}

@@ -26,7 +26,7 @@ from kvmha.stack.vms.libvirt.desired import LOCKD_CONF, QEMU_CONF, RUNNING, uses
 
 @looks
 def mounts(here: NodeContext, primitives: list[str]) -> dict[str, str]:
-    """Return resource -> mount point, for those of ``primitives`` that kvmha has made."""
+    """Map resource ID to mount point, for the ``primitives`` that are kvmha's filesystems."""
     path = "configuration/resources//primitive[@provider='kvmha'][@type='Filesystem']"
     directory = "string(instance_attributes/nvpair[@name='directory']/@value)"
     return {
@@ -39,7 +39,7 @@ def mounts(here: NodeContext, primitives: list[str]) -> dict[str, str]:
 
 @looks
 def users_in_cluster(here: NodeContext, resource: str, mount: str) -> list[str]:
-    """Return the resources, the keys of the pillar and the VMs' files that name the filesystem."""
+    """Return the resources, pillar keys and domain XML files that refer to the filesystem."""
     found = [
         *uses.in_cib(parse(pacemaker.require_cib(here.runner)), resource, mount),
         *uses.in_pillar(here.minion.document, mount),
@@ -50,14 +50,17 @@ def users_in_cluster(here: NodeContext, resource: str, mount: str) -> list[str]:
 
 @looks
 def users_on_host(here: NodeContext, mount: str) -> list[str]:
-    """Return what an unmount would kill or break here. One that fails gets the host fenced."""
+    """Return the VMs, processes and kernel objects on this host that use ``mount``.
+
+    An unmount would kill or break them, and a failed unmount gets the host fenced.
+    """
     found = [*_of_libvirt(mount), *kernel_users(mount), *_programs(mount)]
     return [f"{user} on {here.node}" for user in found]
 
 
 @looks
 def plan(here: NodeContext, resource: str) -> Plan:
-    """Return what ``remove`` changes."""
+    """Plan the removal of the filesystem's ``resource`` from the CIB."""
     return resources.plan(here.runner, without([resource]))
 
 
@@ -111,7 +114,7 @@ def kernel_users(mount: str) -> Iterator[str]:
 
 
 def _programs(mount: str) -> Iterator[str]:
-    """Yield the processes with a file in ``mount``, except for kvmha's own test reads."""
+    """Yield the processes with a file open in ``mount``, except for kvmha's storage probes."""
     for process in processes():
         links = [process / "cwd", process / "root", *handles(process)]
         with suppress(OSError):  # it has ended

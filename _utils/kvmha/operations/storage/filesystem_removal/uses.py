@@ -1,4 +1,4 @@
-"""What still refers to a filesystem: in the CIB, in the pillar, or in a VM's XML."""
+"""Finding references to a filesystem: in the CIB, in the pillar, or in a VM's XML."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def in_cib(root: Any, resource: str, mount: str) -> Iterator[str]:
 
 
 def in_pillar(value: Any, mount: str, place: str = "") -> Iterator[str]:
-    """Yield the keys of the document ``value`` that have a path in ``mount``."""
+    """Yield the pillar keys below ``value`` whose values are paths in ``mount``."""
     if isinstance(value, Mapping) and value.get("state") != "absent":
         for key, item in value.items():
             yield from in_pillar(item, mount, f"{place}.{key}".lstrip("."))

@@ -1,4 +1,4 @@
-"""Physical volumes and filesystems grow on one host, once all hosts see their larger device."""
+"""Growing physical volumes and filesystems on one host, once all hosts see the larger device."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ from kvmha.stack.storage.growth.desired import FILESYSTEM, PHYSICAL_VOLUME, Grow
 
 
 def announce(job: Job, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
-    """Return a deployment's plan, which counts on its rescans, and record that only this grows."""
+    """Plan the growth for a deployment's preview, assuming that its disk rescans succeed.
+
+    The plan is recorded, so that the deployment grows nothing else.
+    """
     seen = {name: host.layers for name, host in hosts.items()}
     todo = growth(kind, [node.name for node in job.cluster.nodes], seen).plan
     decided = decisions(job.master.run)
@@ -26,12 +29,12 @@ def announce(job: Job, hosts: Mapping[str, HostFacts], kind: str) -> Plan:
 
 
 def plan(master: Master, kind: str) -> dict[str, Any]:
-    """Return the plan by the sizes that the hosts see now."""
+    """Plan the growth of filesystems or physical volumes (``kind``) from current device sizes."""
     return _growth(master, kind).plan.to_dict()
 
 
 def apply(master: Master, kind: str, expect: str | None = None) -> dict[str, Any]:
-    """Ask all hosts again, and do what ``plan`` says."""
+    """Query the device sizes again, and grow the filesystems or physical volumes (``kind``)."""
     todo = _growth(master, kind)
     todo.plan.refuse_stale(expect)
     for host, layer in todo.work:

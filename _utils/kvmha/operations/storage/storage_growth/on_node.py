@@ -15,7 +15,7 @@ from kvmha.stack.storage.growth.desired import PHYSICAL_VOLUME, Layer
 from kvmha.stack.storage.lvm import lvm
 
 _LONGEST = 3600.0  # seconds
-_WRITEBACK = 120.0  # seconds: GFS2 has its new size in the journal before it is in its place
+_WRITEBACK = 120.0  # seconds: GFS2's new size shows only once its journal is written back
 
 
 @looks
@@ -26,7 +26,7 @@ def layers(here: NodeContext) -> list[Layer]:
 
 @acts
 def grow(here: NodeContext, layer: Layer) -> None:
-    """Grow ``layer``, unless it has changed since all hosts agreed on the size of its device."""
+    """Grow a physical volume or filesystem; raise KvmhaError if it has changed since the plan."""
     if layer not in layers(here):
         raise KvmhaError(f"{layer.title} has changed meanwhile", hint=f"{DEPLOY} again")
     if layer.kind == PHYSICAL_VOLUME:
@@ -45,7 +45,7 @@ def grow(here: NodeContext, layer: Layer) -> None:
 
 
 def _command(here: NodeContext, filesystem: Filesystem, size: int) -> list[str]:
-    """Return the command that grows ``filesystem`` to ``size`` bytes; GFS2 takes all there is."""
+    """Return the command that grows ``filesystem`` to ``size`` bytes; GFS2 fills its device."""
     device, mount = os.path.realpath(filesystem.device), filesystem.mount
     blocks = str(size // growth_layers.geometry_of(here.runner, filesystem).block)
     match filesystem.type:

@@ -1,4 +1,4 @@
-"""A libvirt domain of this node on its way under the cluster: looked at, and taken out."""
+"""Inspecting, shutting down and undefining a local libvirt domain that the cluster adopts."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ _ALIASES = "/dev/disk/by-id"
 
 
 def observe(runner: Runner, name: str) -> Observed:
-    """Return the domain ``name`` as this node's libvirt has it, if at all.
+    """Return libvirt's state of the domain ``name`` on this node; empty if it does not exist.
 
-    ``xml`` is that of its next start, without secrets.
+    The result's ``xml`` is the definition for the next start, without secrets.
     """
     libvirt = Libvirt(runner)
     domain = libvirt.domains().get(name)
@@ -65,17 +65,20 @@ def xml(runner: Runner, name: str, *, inactive: bool, secrets: bool = False) -> 
 
 
 def facts(runner: Runner, spec: ClusterSpec, paths: Sequence[str]) -> dict[str, PathFacts]:
-    """Return facts about ``paths`` on this node, but only where a domain's files may be."""
-    return {it: _path(runner, it) if may_be_at(spec, it) else PathFacts() for it in paths}
+    """Return type, size and identity of each of ``paths`` on this node.
+
+    A path outside the permitted locations for a domain's files gets empty facts.
+    """
+    return {it: _path_facts(runner, it) if may_be_at(spec, it) else PathFacts() for it in paths}
 
 
 def shut_down(
     runner: Runner, name: str, *, timeout: float, on_progress: Callable[[str], None]
 ) -> None:
-    """Press the power button of domain ``name`` until it is off; never force it.
+    """Shut down the domain ``name`` gracefully, and wait until it is off; never force it.
 
-    Pressed again every half a minute: a guest that is still starting does not notice. Raises
-    TimedOut after ``timeout`` seconds: it may run on.
+    The request is repeated every 30 seconds, because a booting guest ignores it. Raises TimedOut
+    after ``timeout`` seconds; the domain may then still be running.
     """
     libvirt, pressed = Libvirt(runner), [0]
 
@@ -103,9 +106,10 @@ def shut_down(
 
 
 def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
-    """Take domain ``name`` out of libvirt's own definitions; a running one runs on.
+    """Undefine the domain ``name`` in libvirt; a running domain keeps running.
 
-    Its state moves first: libvirt deletes the TPM, and has ``--keep-tpm`` only since 8.9.
+    Its firmware state is moved to shared storage first: undefining deletes the TPM state, and
+    libvirt has ``--keep-tpm`` only since 8.9.
     """
     paths = [f"{filesystem.mount}/{name}/{name}.xml" for filesystem in spec.storage.filesystems]
     for path in paths:
@@ -120,7 +124,7 @@ def release(runner: Runner, spec: ClusterSpec, name: str) -> None:
 
 
 def manage(runner: Runner, resource: str, allow: Disruption = Disruption.DATA_LOSS) -> None:
-    """Let the cluster manage ``resource``: take the mark away that keeps it from that."""
+    """Let Pacemaker manage ``resource``, by removing its ``is-managed`` attribute."""
 
     def unmark(root: Any) -> None:
         settings.put(settings.resource(root, resource), "meta_attributes", "is-managed", None)
@@ -129,14 +133,14 @@ def manage(runner: Runner, resource: str, allow: Disruption = Disruption.DATA_LO
     transition(runner, edit, allowing(allow))
 
 
-def _path(runner: Runner, path: str) -> PathFacts:
+def _path_facts(runner: Runner, path: str) -> PathFacts:
     try:
         mode = Path(path).stat().st_mode
     except OSError:
         return _volume(runner, path)
     is_file = stat.S_ISREG(mode) and not path.startswith("/dev/")
     if not (stat.S_ISBLK(mode) or is_file):
-        return PathFacts()  # a folder, say, is no disk
+        return PathFacts()  # not a disk: a directory, for example
     if is_file:
         image = images.inspect(path)
         length = images.inspect(path, format="raw")

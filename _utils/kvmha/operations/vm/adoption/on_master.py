@@ -50,7 +50,7 @@ def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
         steps = desired.steps_of(case.todo)
         notes = job.task(case.host, take, vm, case.snippet, steps, live=case.live)
         if not (case.live or case.vm.stopped):
-            _until_it_runs(job, case)
+            _wait_until_running(job, case)
         return Plan(case.todo.changes, notes=tuple(notes))
 
     how = "while it keeps running" if live else "which shuts it down if it runs, and starts it"
@@ -68,7 +68,7 @@ def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
 
 
 def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "") -> desired.Case:
-    """Look at all nodes; return the adoption, or raise Refused with all its obstacles."""
+    """Query all nodes, and plan the adoption of a VM; raise Refused with all obstacles."""
     require_filesystem(job.cluster, filesystem)
     observed = job.ask_each(job.nodes.minions, on_node.observe, name, filesystem)
     (candidate,) = examined(job.nodes, [Candidate(name, _host(name, node, observed), observed)])
@@ -79,7 +79,7 @@ def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "")
         for out in job.snapshot.out_of_service
     ]
     if isinstance(verdict, desired.Case):
-        if not (reasons := list(_of_cluster(job, verdict))):
+        if not (reasons := list(_cluster_obstacles(job, verdict))):
             return verdict
         verdict = Refusal(reasons)
     lines = [f"{name} is not adopted:", *(absent or [*verdict.obstacles, verdict.entry])]
@@ -88,8 +88,8 @@ def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "")
     raise Refused("\n  ".join(filter(None, lines)))
 
 
-def _of_cluster(job: Job, case: desired.Case) -> Iterator[str]:
-    """Yield why the cluster could not take the VM. After hours of copying, that is too late."""
+def _cluster_obstacles(job: Job, case: desired.Case) -> Iterator[str]:
+    """Yield the reasons why the cluster could not run the VM, before hours are spent copying it."""
     vm, host = case.vm.name, case.host
     mount = job.cluster.folder_of(case.vm).rpartition("/")[0]
     if case.todo and not job.snapshot.node(host).has_mounted(mount):
@@ -105,7 +105,7 @@ def _of_cluster(job: Job, case: desired.Case) -> Iterator[str]:
 
 
 def _host(name: str, node: str, observed: dict[str, desired.Observed]) -> str:
-    """Return the node that ``name`` is taken from."""
+    """Return the node from which the VM ``name`` is adopted."""
     owners = [owner for owner, state in observed.items() if state.persistent]
     owners = owners or [owner for owner, state in observed.items() if state.runs or state.placed]
     owners.sort(key=lambda owner: not observed[owner].runs)  # all hosts see the placed XML
@@ -120,7 +120,7 @@ def _host(name: str, node: str, observed: dict[str, desired.Observed]) -> str:
     return node or owners[0]
 
 
-def _until_it_runs(job: Job, case: desired.Case) -> None:
+def _wait_until_running(job: Job, case: desired.Case) -> None:
     def missing() -> str:
         if job.ask(case.host, on_node.observe, case.vm.name).hosts:
             return ""

@@ -33,7 +33,10 @@ from kvmha.stack.vms.libvirt.client import Libvirt
 
 @looks
 def observe(here: NodeContext, vm: str, filesystem: str = "") -> Observed:
-    """Return the state of ``vm`` in libvirt and in the cluster; copies go to ``filesystem``."""
+    """Return the state of ``vm`` in libvirt and in the cluster.
+
+    ``filesystem`` names the cluster filesystem to which its local disks would be copied.
+    """
     if "/" in vm:
         raise KvmhaError(f"{vm} is not a valid VM name", hint="see: virsh list --all")
     for other in (key for key, name in adopted(host.cib()).items() if name == vm):
@@ -53,7 +56,10 @@ def outside(here: NodeContext, filesystem: str = "") -> dict[str, Observed]:
 
 @looks
 def list_reachable(here: NodeContext, paths: Sequence[str]) -> desired.Reach:
-    """Return ``paths`` as they are here. Only places for disks and firmware are looked at."""
+    """Return facts about ``paths`` on this node, and the firmware packages that it lacks.
+
+    Only the permitted locations for disks and firmware are inspected.
+    """
     packages = here.minion.platform.optional
     lacks = {it: tuple(packages[it]) for it in firmware.missing_features()}
     return desired.Reach(local_domain.facts(here.runner, here.cluster, paths), lacks)
@@ -115,7 +121,7 @@ class _View:
         return replace(observed, copies=copies, is_unfinished=bool(begun), obstacles=obstacles)
 
     def _home(self, vm: str, root: domain.Element) -> Filesystem:
-        """Return the filesystem for the copies; an interrupted run has chosen it already."""
+        """Choose the filesystem for the disk copies; an interrupted run's choice comes first."""
         spec, paths = self._here.cluster, [part.path for part in list_parts(root)]
         every = spec.storage.filesystems
         choices = (

@@ -1,4 +1,4 @@
-"""The disks that only this host has: finding them, and setting them aside after their copy."""
+"""The local disks of a VM to adopt: finding them, and renaming them once they are copied."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _COPIABLE = "devices/disk[@device='disk'][not(readonly or shareable or transient
 
 
 class Originals:
-    """The local disks of this host's domains, for the time of one call."""
+    """The local disks of this host's domains. Results are cached, so use it for one call only."""
 
     def __init__(self, runner: Runner, spec: ClusterSpec, uri: str = SYSTEM) -> None:
         self._runner, self._spec, self._libvirt = runner, spec, Libvirt(runner, uri)
@@ -44,7 +44,10 @@ class Originals:
                 yield Copy(target, old, f"{folder}/{target}.qcow2", size, needs, is_volume)
 
     def obstacles(self, vm: str, copies: Sequence[Copy], begun: Sequence[Copy]) -> Iterator[str]:
-        """Yield why ``copies`` cannot be made. The files of ``begun`` ones are deleted first."""
+        """Yield the reasons why ``copies`` cannot be made.
+
+        Files of the ``begun`` copies of an interrupted run do not count: they are deleted first.
+        """
         ours = {it.new for it in begun}
         for it in copies:
             for path in sorted({it.new, it.kept} - ours):
@@ -78,7 +81,7 @@ class Originals:
         return found
 
     def _chain(self, root: Element, disk: Element, path: str) -> list[str]:
-        """Return the files that QEMU has open for ``disk``, or may open; else raise Refused."""
+        """Return the image and backing files of ``disk``; raise Refused for a forbidden one."""
         if root.get("id"):
             return [path, *disk.xpath("backingStore//source/@file | backingStore//source/@dev")]
         within = [*chains.places(self._spec, root), *self._pool_folders]
@@ -105,7 +108,7 @@ class Originals:
             ) from None
 
     def _local_file(self, disk: Element, path: str) -> str:
-        """Return the real path of a file that cannot stay where and as it is."""
+        """Return the real path of a disk file that must be copied; "" if it is usable as it is."""
         if not Path(path).is_file():
             return ""
         mounts = tuple(f"{it.mount}/" for it in self._spec.storage.filesystems)
@@ -136,7 +139,7 @@ class Originals:
 
 
 def set_aside(runner: Runner, copy: Copy) -> str:
-    """Rename the original, and return a note. A failure must not hold up the adoption."""
+    """Rename a copied disk's original, and return a note. A failure only changes the note."""
     try:
         if Path(copy.kept).exists():
             pass

@@ -1,7 +1,7 @@
 """The adoption of a VM as a task on its host. ``item`` is the VM's entry for the pillar's ``vms``.
 
-One task takes all steps, so that the end of the command leaves no VM on a mount without Pacemaker's
-knowledge.
+One task runs all steps, so that interrupting the command cannot leave a VM on a cluster filesystem
+without Pacemaker's knowledge.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ from kvmha.stack.vms.libvirt.client import Libvirt
 def take(
     here: NodeContext, vm: str, item: dict[str, Any], steps: Sequence[str], *, live: bool
 ) -> list[str]:
-    """Take the ``steps`` of the plan; return notes. Only the copy can be cancelled."""
+    """Run the adoption ``steps`` for ``vm``; return notes. Only the disk copy can be cancelled."""
     runner, cluster = here.runner, housed(load(_with_item(here, item)))
     entry = domain_desired.find(cluster, vm)
     folder, notes = cluster.folder_of(entry), []
@@ -106,7 +106,10 @@ def add_resource(
 
 @looks
 def rehearse(here: NodeContext, vm: str, item: dict[str, Any], steps: Sequence[str]) -> Plan:
-    """Raise the errors that ``steps`` would meet; return Pacemaker's plan, were the VM off."""
+    """Dry-run the adoption ``steps``: raise their errors, or return Pacemaker's plan.
+
+    The plan assumes that the VM is off.
+    """
     if "xml" in steps:
         _checked_xml(here, vm, item)
     return resources.plan(here.runner, _resource(here, vm, item))
@@ -118,7 +121,10 @@ def _resource(here: NodeContext, vm: str, item: dict[str, Any]) -> DesiredCib:
 
 
 def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
-    """Pacemaker would start a running VM again if it had not found it."""
+    """Let Pacemaker manage ``vm``.
+
+    With ``live``, first wait until its probe has found the VM here, or it would start the VM again.
+    """
 
     def unseen() -> str:
         hosts = [*retries.hosts(pacemaker.status(here.runner), vm_resource(vm))]
@@ -135,7 +141,7 @@ def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
 
 
 def _with_item(here: NodeContext, item: dict[str, Any]) -> dict[str, Any]:
-    """Return the document with ``item``, whose paths are checked: anybody may have sent it."""
+    """Return the pillar with the untrusted VM entry ``item`` added, after checking its paths."""
     pillar = here.minion.pillar
     adoption_desired.refuse_elsewhere(load_own(pillar), files_beside({"vms": [item]}, pillar))
     return with_vm(here.minion.document, item)[0]

@@ -27,7 +27,7 @@ from kvmha.stack.vm_backup.on_node import Entry, Listing
 def apply(
     master: Master, vms: Sequence[str], *, full: bool = False, test: bool = False
 ) -> dict[str, Any]:
-    """Back up ``vms``, and return what was done, as a plan; see ``salt-run kvmha.backup_vm``."""
+    """Back up ``vms``, and return the result as a plan; see ``salt-run kvmha.backup_vm``."""
     vms_named(master.cluster(None)[1], vms)
     work = partial(_plan_backup, vms=vms, full=full)
     focus = Focus(tuple(vms)).asking(node.plan, tuple(vms), full, None)
@@ -97,7 +97,10 @@ def delete(
 
 
 def listing(master: Master, names: Sequence[str], cluster: str = "") -> dict[str, Any]:
-    """Return the fields of a ``Listing``, and the ``time``. It needs one node, and no quorum."""
+    """Return the backups of the VMs ``names``: the fields of a ``Listing``, and the ``time``.
+
+    This needs only one node, and no quorum.
+    """
     vms = selected(master, names, ("tag:", "tier:", "host:"))  # the node resolves patterns
     nodes = Nodes.of(master, *master.cluster(None))
 
@@ -114,7 +117,7 @@ def listing(master: Master, names: Sequence[str], cluster: str = "") -> dict[str
 
 
 def text(answer: Mapping[str, Any]) -> str:
-    """Return what ``listing`` has returned as a table."""
+    """Format the result of ``listing`` as a table of backups."""
     found = serialize.from_dict(Listing, answer)
     rows = [_row(entry, answer["time"]) for entry in found.backups]
     head = ("VM", "backup", "age", "kind", "size", "")

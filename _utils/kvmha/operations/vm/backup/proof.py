@@ -1,4 +1,4 @@
-"""The master's side of the proof of a backup."""
+"""The job that tests a VM backup by booting it in isolation."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def apply(
 
 
 def _least_loaded(job: Job, name: str) -> str:
-    """Return the node whose VMs have the least memory, of those with the folder of ``name``."""
+    """Return the node with the least VM memory in use, of those that mount the VM's filesystem."""
     cluster, snapshot = job.cluster, job.snapshot
     home = cluster.filesystem_of(vm_named(cluster, name))
     used = {

@@ -1,4 +1,4 @@
-"""The job of ``salt-run kvmha.cdrom``."""
+"""The job that changes a VM's CD, or boots from it: ``salt-run kvmha.cdrom``."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def apply(
     allow: AllowanceLike = "",
     test: bool = False,
 ) -> dict[str, Any]:
-    """Change the CD of ``vm``, or boot from it; return what was done, as a plan."""
+    """Change the CD of ``vm``, or boot from it; return the changes as a plan."""
     if eject and (iso or boot):
         other = "iso" if iso else "boot"
         raise KvmhaError(f"eject and {other} exclude each other", hint="leave out one of them")
@@ -61,17 +61,17 @@ def _plan(job: Job, vm: str, iso: str | None, *, boot: bool, force: bool) -> Wor
 
     steps = [JobStep(todo, _perform_change)] if todo else []
     if boot:
-        steps.append(_boot(job, node, vm, iso, force))
+        steps.append(_boot_step(job, node, vm, iso, force))
     if not steps:
         return Work(notes=todo.notes)
     stopping = preview(steps).interrupted
     return Work(steps, confirm=",".join(stopping), effect=f"restarts {', '.join(stopping)}")
 
 
-def _boot(job: Job, node: str, vm: str, iso: str | None, force: bool) -> JobStep:
+def _boot_step(job: Job, node: str, vm: str, iso: str | None, force: bool) -> JobStep:
     todo = job.ask(node, on_node.plan_boot, vm, iso, force)
     if {*todo.interrupted} - {vm}:
-        job.look(job.needs)  # the first look has not waited for their hosts
+        job.look(job.needs)  # the first query did not wait for the other VMs' hosts
     if todo.interrupted:
         refuse(texts(failing_restarts(job, todo, todo.interrupted)))
 

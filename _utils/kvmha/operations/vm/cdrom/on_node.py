@@ -1,4 +1,4 @@
-"""The CD of a VM, on the node that runs it; that of a stopped VM on any node."""
+"""Changing and booting a VM's CD: on the VM's host, or on any node if the VM is stopped."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ _SPARE_SECONDS = 600  # for a start that has to wait for other work of the clust
 
 @looks
 def plan(here: NodeContext, vm: str, iso: str | None) -> Plan:
-    """Return the change of the medium to ``iso``. An empty name ejects, and None keeps it."""
+    """Plan to insert ``iso`` into the CD drive of ``vm``. "" ejects, and None keeps the medium."""
     machine = _machine(here, vm)
-    root = _wanted(machine, iso)
+    root = _desired_xml(machine, iso)
     old, new = (cdrom.medium_in(cdrom.drive_of(it)) for it in (machine.stored(), root))
     running = None if iso is None else machine.running()
     changes = [step.change for step in _steps(vm, running, root)]
@@ -50,10 +50,13 @@ def plan(here: NodeContext, vm: str, iso: str | None) -> Plan:
 
 @acts
 def change(here: NodeContext, vm: str, iso: str) -> None:
-    """Change the medium: first in the XML, from which the VM starts after a failover."""
+    """Insert ``iso``, or eject if it is empty: in the domain XML, then in the running VM.
+
+    The XML comes first, because the VM starts from it after a failover.
+    """
     machine = _machine(here, vm)
     with vm_lock(str(machine.folder), f"a change of its CD on {here.node}"):
-        machine.store(root := _wanted(machine, iso))
+        machine.store(root := _desired_xml(machine, iso))
         if steps := _steps(vm, machine.running(), root):
             refused = live_changes.carry_out(Libvirt(here.runner, here.uri), vm, root, steps)
             for reason in refused.values():
@@ -65,9 +68,9 @@ def change(here: NodeContext, vm: str, iso: str) -> None:
 
 @looks
 def plan_boot(here: NodeContext, vm: str, iso: str | None, force: bool) -> Plan:
-    """Return the restart or start of ``vm`` from ``iso``; with None, from the CD that it has."""
+    """Plan to start or restart ``vm`` from ``iso``; with None, from its current CD."""
     machine = _machine(here, vm)
-    root = _wanted(machine, iso)
+    root = _desired_xml(machine, iso)
     if not Path(path := cdrom.medium_in(cdrom.drive_of(root))).is_file():
         text = f"there is no file {path}" if path else f"{vm} has no CD in its drive"
         raise Refused(text, hint="name an image with iso=")
@@ -87,7 +90,7 @@ def plan_boot(here: NodeContext, vm: str, iso: str | None, force: bool) -> Plan:
 
 @acts
 def boot(here: NodeContext, vm: str, force: bool, expect: str) -> Plan:
-    """Boot ``vm`` from its CD, if that plan still has the digest ``expect``."""
+    """Boot ``vm`` once from its CD; ``expect`` is the digest of ``plan_boot``."""
     machine, todo = _machine(here, vm), plan_boot(here, vm, None, force)
     todo.refuse_stale(expect)
     seconds = restarts.longest(here.cluster, todo) + _SPARE_SECONDS
@@ -113,8 +116,8 @@ def _machine(here: NodeContext, name: str) -> Machine:
     return Machine(here.runner, here.cluster, vm, Guest(here.runner, here.uri, name))
 
 
-def _wanted(machine: Machine, iso: str | None) -> Element:
-    """Return the stored XML with ``iso``; raise Refused if that is not for this VM."""
+def _desired_xml(machine: Machine, iso: str | None) -> Element:
+    """Return the domain XML with ``iso`` inserted; raise Refused if the VM cannot use it."""
     root, cluster, vm = machine.stored(), machine.cluster, machine.vm
     if cdrom.drive_of(root) is None:
         hint = "set its cdrom in the pillar, deploy, and restart it; the drive then stays"
@@ -126,7 +129,7 @@ def _wanted(machine: Machine, iso: str | None) -> Element:
 
 
 def _steps(vm: str, running: Element | None, root: Element) -> list[LiveChange]:
-    """Return the change of this drive, without the others that wait for a deployment."""
+    """Return the live changes of the CD drive only; other devices wait for a deployment."""
     part = f"disk[{overlays.target_of(cdrom.drive_of(root))}]"
     steps = () if running is None else live(vm, running, root, on_request=True).steps
     return [step for step in steps if (step.verb, step.part) == (UPDATE, part)]

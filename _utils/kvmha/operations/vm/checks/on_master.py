@@ -1,4 +1,4 @@
-"""The job of ``salt-run kvmha.suspend_checks``."""
+"""The job that suspends the health checks of guests: ``salt-run kvmha.suspend_checks``."""
 
 from __future__ import annotations
 

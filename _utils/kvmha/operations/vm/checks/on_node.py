@@ -19,7 +19,7 @@ _CHECKS = "instance_attributes/nvpair[@name='monitor_scripts']"
 
 @looks
 def plan(here: NodeContext, vms: tuple[str, ...], seconds: int) -> Plan:
-    """Return the suspension of the checks of ``vms`` for ``seconds``, or its end if that is 0."""
+    """Plan to suspend the guest health checks of ``vms`` for ``seconds``; 0 resumes them."""
     root, changes, notes = _cib(here), [], []
     suspended = history.suspended_checks(root, time.time())
     length = f"{seconds}s" if seconds % 60 else f"{seconds // 60}min"
@@ -36,7 +36,7 @@ def plan(here: NodeContext, vms: tuple[str, ...], seconds: int) -> Plan:
 
 @acts
 def apply(here: NodeContext, vms: tuple[str, ...], seconds: int) -> Plan:
-    """Do that, and wait until the agents can see it."""
+    """Suspend or resume the guest health checks, and wait until the resource agents see that."""
     todo, end = plan(here, vms, seconds), int(time.time()) + seconds
     due = [change.address.removeprefix("vm:") for change in todo.changes]
     suspension.record(here.runner, due, end if seconds else None)

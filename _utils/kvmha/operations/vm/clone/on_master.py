@@ -1,4 +1,4 @@
-"""The master's side of a clone: a node makes its folder, and a deployment does the rest."""
+"""The job that clones a VM: a node copies its files, and a deployment then starts the clone."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from kvmha.stack.vm_backup.store.source import require_name
 
 
 def apply(master: Master, request: Request, *, test: bool) -> dict[str, Any]:
-    """Return the plan of a clone, and its pillar ``entry``; see ``salt-run kvmha.clone_vm``."""
+    """Clone a VM; return the changes and its pillar ``entry``. See ``salt-run kvmha.clone_vm``."""
     require_name(request.to)
     entry: dict[str, Any] = {}
     work = partial(_plan, request=request, entry=entry)
@@ -30,7 +30,7 @@ def apply(master: Master, request: Request, *, test: bool) -> dict[str, Any]:
 
 
 def abandon(job: Job, vm: str, *, test: bool) -> Plan:
-    """Give up the killed clone of ``vm``, on the host that may still export its disks."""
+    """Clean up an interrupted clone of ``vm``, on the host that may still export its disks."""
     if not test:
         job.look(BASIC)
         job.ask(node_with_storage(job, vm), on_node.abandon, vm)

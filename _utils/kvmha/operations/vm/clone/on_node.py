@@ -1,4 +1,4 @@
-"""A clone on a node. Its folder is made under a hidden name, and appears whole. See ADR 103."""
+"""Cloning a VM on a node, into a hidden directory that is renamed when complete. See ADR 103."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ _MAKE_ROOM = "free some space, or choose another filesystem with filesystem=NAME
 
 @immutable
 class Request:
-    """Copy ``vm``, or its ``snapshot``, as the VM ``to`` on ``filesystem``."""
+    """A request to clone ``vm``, or its ``snapshot``, as the VM ``to`` on ``filesystem``."""
 
     vm: str
     to: str
@@ -51,13 +51,13 @@ class Request:
 
     @property
     def source(self) -> str:
-        """The source in words."""
+        """The source VM or snapshot, as text for messages."""
         return f"snapshot {self.snapshot} of {self.vm}" if self.snapshot else self.vm
 
 
 @immutable
 class CloneRecord:
-    """``.clone.json``: the VM with this ``entry`` was copied from ``vm`` at ``time``."""
+    """A clone's ``.clone.json``: its source, the time of the copy, and its pillar ``entry``."""
 
     vm: str
     snapshot: str
@@ -75,12 +75,12 @@ class Outcome:
 
 @looks
 def preview(here: NodeContext, request: Request) -> Outcome:
-    """Return the plan of ``clone``; raise KvmhaError for an obstacle."""
+    """Plan the clone without changing anything; raise KvmhaError for an obstacle."""
     folder = _folder(here, request)
-    if done := _done(here, request):
+    if done := _existing_clone(here, request):
         return done
     notes = refuse_busy(_home(here, request.vm))
-    for namesake in _everywhere(here, request.to):
+    for namesake in _on_all_mounts(here, request.to):
         refuse_busy(str(namesake))
     original, new = _survey(here, request, folder)
     return Outcome(_plan(request, original, new).noted(*notes), new.entry)
@@ -88,23 +88,23 @@ def preview(here: NodeContext, request: Request) -> Outcome:
 
 @lasts
 def clone(here: NodeContext, request: Request) -> Outcome:
-    """Make the clone's folder, as a task of its source."""
+    """Copy the source VM into the clone's directory, as a background task of the source VM."""
     folder, home = _folder(here, request), _home(here, request.vm)
     with (
         tasks.running(home, CLONE, here.node, here.tell, f"to {request.to}") as task,
         ExitStack() as stack,
     ):
         _remove_leftovers(here, request.vm)
-        for namesake in _everywhere(here, request.to):
+        for namesake in _on_all_mounts(here, request.to):
             stack.enter_context(vm_lock(str(namesake), f"its copy from {request.vm}"))
-        done = _done(here, request) or _make(here, task, request, folder)
+        done = _existing_clone(here, request) or _make(here, task, request, folder)
         task.conclude(entry_note(done.entry))
         return done
 
 
 @lasts
 def abandon(here: NodeContext, vm: str) -> Plan:
-    """Remove the export and the copies that a killed clone of ``vm`` has left."""
+    """Remove the disk export and the partial copies left by an interrupted clone of ``vm``."""
     with tasks.running(_home(here, vm), CLONE, here.node, here.tell, "clean-up") as task:
         _remove_leftovers(here, vm)
         task.conclude("the unfinished clone is removed")
@@ -180,8 +180,8 @@ def _plan(request: Request, original: Original, new: Clone) -> Plan:
     return Plan(tuple(changes), notes=new.notes)
 
 
-def _done(here: NodeContext, request: Request) -> Outcome | None:
-    for folder in _everywhere(here, request.to):
+def _existing_clone(here: NodeContext, request: Request) -> Outcome | None:
+    for folder in _on_all_mounts(here, request.to):
         record = read_record(folder) if xml_path(folder).exists() else None
         if record and (record.vm, record.snapshot) == (request.vm, request.snapshot):
             note = f"{folder} was cloned from {request.source} at {values.utc(record.time)}"
@@ -190,7 +190,7 @@ def _done(here: NodeContext, request: Request) -> Outcome | None:
 
 
 def _refuse_taken(here: NodeContext, name: str) -> None:
-    for folder in _everywhere(here, name):
+    for folder in _on_all_mounts(here, name):
         if os.path.lexists(folder):
             raise Refused(f"{folder} exists already", hint=_OTHER_NAME)
     if any(str(vm["name"]) == name for vm in here.minion.document["vms"]):
@@ -201,7 +201,7 @@ def _refuse_taken(here: NodeContext, name: str) -> None:
 def _remove_leftovers(here: NodeContext, vm: str) -> None:
     if (running := Running(here, here.vm(vm))).scratch.exists():
         running.clean_up()
-    for draft in _everywhere(here, _draft_name(vm)):
+    for draft in _on_all_mounts(here, _draft_name(vm)):
         files.remove_folder(draft)
 
 
@@ -214,13 +214,13 @@ def _folder(here: NodeContext, request: Request) -> Path:
         if name not in mounts:
             raise KvmhaError(f"there is no filesystem {name!r}", hint=known(name, [*mounts]))
         folder = Path(mounts[name], request.to)
-    if folder not in _everywhere(here, request.to):
+    if folder not in _on_all_mounts(here, request.to):
         text = f"{folder.parent} is not mounted on {here.node}"
         raise Refused(text, hint="salt-run kvmha.status")
     return folder
 
 
-def _everywhere(here: NodeContext, name: str) -> list[Path]:
+def _on_all_mounts(here: NodeContext, name: str) -> list[Path]:
     """Return the folder ``name`` on each filesystem that is mounted."""
     filesystems = here.cluster.storage.filesystems
     return [Path(it.mount, name) for it in filesystems if host.type_at(it.mount) == it.type]
@@ -231,7 +231,10 @@ def _home(here: NodeContext, vm: str) -> str:
 
 
 def _draft_name(source: str) -> str:
-    """It is named for the source, so that the next clone of that removes it under any name."""
+    """Return the name of the hidden directory in which a clone of ``source`` is built.
+
+    It is named after the source, so that the next clone of that VM finds and removes leftovers.
+    """
     return f".{source}.clone"
 
 

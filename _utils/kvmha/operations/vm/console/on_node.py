@@ -22,10 +22,12 @@ _LINES, _BYTES = 10, 4096
 
 @immutable
 class Consoles:
-    """The serial console ``is_interactive`` or not; ``output`` is the end of its ``log``.
+    """The serial and graphical consoles of a running VM.
 
-    ``screen`` is ``vnc``, ``spice`` or empty, and listens on ``address``: a socket or HOST:PORT.
-    ``png`` is in base64, and sealed for the master: any caller could ask for it.
+    ``is_interactive`` means that the serial console is a pty; ``output`` is the end of its ``log``
+    file. ``screen`` is ``vnc``, ``spice`` or empty, and listens on ``address``: a socket or
+    HOST:PORT. ``png`` is a screenshot in base64, encrypted for the master, since any caller could
+    request it.
     """
 
     is_interactive: bool = False

@@ -27,7 +27,7 @@ def apply(
     confirm: str = "",
     test: bool = False,
 ) -> dict[str, Any]:
-    """Delete them once no node objects; see ``salt-run kvmha.delete_disks``."""
+    """Delete the files of ``vms``, unless they are in use; see ``salt-run kvmha.delete_disks``."""
     if not vms:
         raise KvmhaError("no VM was named", hint="salt-run kvmha.delete_disks NAME test=True")
     work, title = partial(_plan, vms=vms), f"the deletion of {', '.join(vms)}"
@@ -68,7 +68,7 @@ def _plan(job: Job, vms: Sequence[str]) -> Work:
 
 
 def _step(job: Job, vm: str) -> JobStep:
-    """Return the deletion by the node that sees most of the files."""
+    """Return the step that deletes the files of ``vm``, on the node that sees most of them."""
     plans = job.ask_each(job.master.in_service(job.cluster), plan_deletion, vm)
     node = max(plans, key=lambda node: len(plans[node].changes))
 
@@ -81,5 +81,8 @@ def _step(job: Job, vm: str) -> JobStep:
 
 
 def _deleted(job: Job) -> dict[str, float]:
-    """Return when each VM was deleted. No integer: a VM may have the name ``version``."""
+    """Return the time at which each VM was deleted.
+
+    The times are floats: for a VM named ``version``, an integer would read as the format's version.
+    """
     return job.master.record(job.cluster, _DELETED, dict[str, float]) or {}

@@ -34,7 +34,7 @@ class Request:
 
 @immutable
 class Drivers:
-    """The disk bus and network card that the guest can use, and if virt-v2v has found UEFI."""
+    """The disk bus and NIC model that the guest supports, and whether virt-v2v detected UEFI."""
 
     bus: str = "virtio"
     card: str = "virtio"
@@ -44,11 +44,12 @@ class Drivers:
 
 @immutable
 class Survey:
-    """A node's findings about a source. ``stamp`` identifies the files that it has read.
+    """A node's findings about the VM to import, and the progress of earlier runs.
 
-    ``unverified`` are files whose checksums the run verifies, ``copied`` the disks that an earlier
-    run has finished, and ``imported`` is set once the VM's folder exists. ``twin`` has the
-    source's UUID already, so ``machine`` has none.
+    ``stamp`` identifies the source files. ``unverified`` are the files whose checksums are still to
+    be verified, and ``copied`` the disks that an earlier run has finished. ``imported`` is set once
+    the VM's folder exists. ``twin`` names a VM that already has the source's UUID; ``machine`` then
+    has none.
     """
 
     machine: Machine
@@ -64,7 +65,7 @@ class Survey:
 
 @immutable
 class Abilities:
-    """A node's tools for an import; ``filesystems`` are those that it has mounted."""
+    """A node's means for an import: virt-v2v, its bridges, and its mounted cluster filesystems."""
 
     has_v2v: bool
     bridges: tuple[str, ...]
@@ -72,19 +73,22 @@ class Abilities:
 
 
 def default_name(text: str) -> str:
-    """Return a name for the pillar from the one that a VM had."""
+    """Convert the source VM's name to a name that is valid in the pillar."""
     plain = re.sub(r"[\u0300-\u036f]", "", unicodedata.normalize("NFKD", text))
     return re.sub(r"[^A-Za-z0-9_.]+", "-", plain)[:64].strip("-.")
 
 
 def disk_files(machine: Machine) -> dict[str, SourceDisk]:
-    """Return the disks by their names in the VM's folder, the one that boots first."""
+    """Map file names in the VM's folder to the source's disks, with the boot disk first."""
     numbered = sorted(enumerate(machine.disks), key=lambda pair: pair[0] != machine.boot)
     return {f"disk{index}.qcow2": disk for index, disk in numbered}
 
 
 def own_drivers(machine: Machine) -> Drivers:
-    """Return the devices of an unchanged guest. Windows boots only from a bus that it has used."""
+    """Return the disk bus and NIC model for a guest that virt-v2v has not converted.
+
+    Windows gets SATA, because it boots only from a bus that it has used before.
+    """
     return Drivers(bus="sata") if machine.system == WINDOWS else Drivers()
 
 
@@ -115,7 +119,7 @@ def _identity(survey: Survey) -> Iterator[str]:
 
 
 def hardware(survey: Survey) -> Iterator[str]:
-    """Yield the lines that describe the VM, with all that differs from its source."""
+    """Yield lines that describe the imported VM's hardware, and how it differs from the source."""
     machine, cores = survey.machine, _cores(survey.machine)
     firmware = "UEFI" if machine.is_uefi else "BIOS"
     yield (
@@ -145,7 +149,7 @@ def hardware(survey: Survey) -> Iterator[str]:
 
 
 def obstacles(machine: Machine, *, has_drivers: bool) -> Iterator[str]:
-    """Yield reasons not to import ``machine``. With ``has_drivers``, it supports virtio."""
+    """Yield reasons not to import ``machine``. ``has_drivers``: it has or gets virtio drivers."""
     if not machine.memory:
         yield "the descriptor has no memory size (hint: export the VM again)"
     if not machine.disks:
@@ -165,7 +169,7 @@ def obstacles(machine: Machine, *, has_drivers: bool) -> Iterator[str]:
 def connections(
     cluster: ClusterSpec, machine: Machine, networks: Networks, nodes: Mapping[str, Abilities]
 ) -> tuple[list[dict[str, Any]], list[str]]:
-    """Return where each card is connected, as keys of ``interfaces[]``; and the obstacles."""
+    """Map each NIC to a bridge or network; return their ``interfaces[]`` entries, and problems."""
     sources = list(dict.fromkeys(card.network for card in machine.cards))
     given = dict.fromkeys(sources, networks) if isinstance(networks, str) else networks
     given = {str(source): target for source, target in given.items() if target}
@@ -194,7 +198,7 @@ def connections(
 def entry(
     survey: Survey, filesystem: str, places: Sequence[Mapping[str, Any]], drivers: Drivers
 ) -> dict[str, Any]:
-    """Return the item of ``vms``. ``places`` are those of ``connections``."""
+    """Return the VM's entry for the pillar's ``vms``. ``places`` comes from ``connections``."""
     machine = survey.machine
     is_uefi = machine.is_uefi or drivers.is_uefi
     bus = {} if drivers.bus == "virtio" else {"bus": drivers.bus}
@@ -206,7 +210,7 @@ def entry(
             mac = mac or derived_mac(survey.stamp, survey.name, index)
             unplugged.append({"mac": mac, "link": "down"})
         interfaces.append({**({"mac": mac} if mac else {}), **model, **place})
-    domain = _same_machine(survey) | _domain(machine, is_uefi=is_uefi)
+    domain = _identity_and_topology(survey) | _domain(machine, is_uefi=is_uefi)
     if unplugged:
         domain.setdefault("devices", {})["interfaces"] = unplugged
     item = {
@@ -226,7 +230,7 @@ def entry(
     return {key: value for key, value in item.items() if value}
 
 
-def _same_machine(survey: Survey) -> dict[str, Any]:
+def _identity_and_topology(survey: Survey) -> dict[str, Any]:
     machine, cores = survey.machine, _cores(survey.machine)
     domain: dict[str, Any] = {"uuid": machine.uuid, "genid": machine.genid}
     is_windows = machine.system == WINDOWS
@@ -241,7 +245,7 @@ def _same_machine(survey: Survey) -> dict[str, Any]:
 def _domain(machine: Machine, *, is_uefi: bool) -> dict[str, Any]:
     domain: dict[str, Any] = {}
     is_windows = machine.system == WINDOWS
-    if is_uefi:  # left to itself, libvirt enforces Secure Boot on some hosts only
+    if is_uefi:  # by default, libvirt enforces Secure Boot on some hosts only
         keys = {"name": "enrolled-keys", "enabled": "yes" if machine.has_secure_boot else "no"}
         domain["os"] = {"firmware": "efi", "firmware_features": [keys]}
     if machine.has_secure_boot:

@@ -1,4 +1,4 @@
-"""The descriptor and the manifest of an OVF package, versions 1 and 2.
+"""Parsing the descriptor and the manifest of an OVF package, versions 1 and 2.
 
 Names are compared without namespace and case. Source: DMTF's DSP0243.
 """
@@ -100,7 +100,7 @@ def parse(data: bytes, name: str) -> Machine:
 
 
 def _as_settings(system: Any, items: list[Item]) -> dict[str, str]:
-    """Return the boot order and the hardware version as a VMX file has them."""
+    """Return the boot order and the hardware version as VMX settings."""
     sections = _all(system, "bootordersection")
     disks = {item.get("instanceid"): _place(items, item) for item in _of_type(items, *_DISKS)}
     kinds = " ".join(map(_text, _all(system, "virtualsystemtype")))
@@ -112,7 +112,10 @@ def _as_settings(system: Any, items: list[Item]) -> dict[str, str]:
 
 
 def _of_virtualbox(machine: Machine, hardware: Any) -> Machine:
-    """VirtualBox has one socket, tries IDE before SATA before the rest, and has SMBIOS 2.5."""
+    """Return ``machine`` with VirtualBox's CPU layout, UUID and boot disk.
+
+    VirtualBox has one socket, boots from IDE before SATA before the rest, and has SMBIOS 2.5.
+    """
     flags = [_get(element, "enabled") for element in _all(hardware, "smbiosuuidlittleendian")]
     text = _get(hardware, "uuid") or _get(hardware.getparent(), "uuid")
     places = list(enumerate(disk.place for disk in machine.disks))
@@ -266,7 +269,10 @@ def _address(items: list[Item], disk: Item) -> tuple[int, int, int]:
 
 
 def _cards(items: list[Item], vbox: list[Any]) -> Iterator[Card]:
-    """VirtualBox has the MAC addresses and the cables in a section of its own."""
+    """Yield the VM's NICs.
+
+    VirtualBox stores MAC addresses and link states in a section of its own, ``vbox``.
+    """
     adapters = [
         adapter
         for part in vbox

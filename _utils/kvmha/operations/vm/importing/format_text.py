@@ -1,4 +1,4 @@
-"""The text of exported files, and VMware's settings in a VMX file or a disk's descriptor."""
+"""Decoding exported text files, and parsing the settings of VMX files and VMDK descriptors."""
 
 from __future__ import annotations
 
@@ -14,7 +14,11 @@ _DECLARED = re.compile(
 
 
 def decode(data: bytes) -> str:
-    """Return ``data`` with Unix line ends, in the first encoding of limits.md that fits."""
+    """Decode ``data``, and convert its line ends to Unix.
+
+    The detected Unicode encoding is tried first, then the declared one, then Windows-1252, as
+    limits.md documents.
+    """
     declared = [name.decode() for name in _DECLARED.findall(data)[:1]]
     for encoding in (json.detect_encoding(data), *declared):
         with suppress(LookupError, ValueError):
@@ -23,7 +27,7 @@ def decode(data: bytes) -> str:
 
 
 def settings(text: str) -> dict[str, str]:
-    """Return VMware's lines ``key = "value"`` by lower-case key; ``|22`` stands for a character."""
+    """Parse VMware's ``key = "value"`` lines, with lower-case keys and ``|22`` escapes decoded."""
     return {
         key.lower(): re.sub(r"\|([0-7][0-9A-Fa-f])", _unescaped, quoted or bare.strip())
         for key, quoted, bare in _SETTING.findall(text)

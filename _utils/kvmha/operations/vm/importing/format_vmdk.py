@@ -26,7 +26,7 @@ _EXTENT = re.compile(r'\s*\w+\s+([0-9]{1,15})\s+(\w+)(?:\s+"(.*)"(?:\s+([0-9]{1,
 
 @immutable
 class Header:
-    """A sparse file: the size of its content, and the place of its own descriptor, in bytes."""
+    """A sparse VMDK's header: the virtual size and the embedded descriptor's position, in bytes."""
 
     size: int
     descriptor_offset: int
@@ -35,7 +35,7 @@ class Header:
 
 @immutable
 class Extent:
-    """A part of a disk: ``size`` bytes, which a flat ``file`` has from ``offset`` on."""
+    """One extent of a VMDK: ``size`` bytes in ``file``, starting at ``offset`` in a flat file."""
 
     kind: str
     file: str
@@ -45,16 +45,16 @@ class Extent:
 
 @immutable
 class Descriptor:
-    """The extents of a disk, and why it cannot be imported."""
+    """A parsed VMDK descriptor: the disk's extents, and any reasons why it cannot be imported."""
 
     extents: tuple[Extent, ...]
     obstacles: tuple[str, ...]
 
 
 def header(head: bytes) -> Header | None:
-    """Return the header of a sparse file that holds data, or None.
+    """Parse the header of a sparse VMDK; return None for other files, or if its size is zero.
 
-    QEMU reads one without a size as a descriptor, and would open the files that this names.
+    QEMU reads a sparse file of size zero as a descriptor, and would open the files that it names.
     """
     magic, *sectors = _HEADER.unpack(head[: _HEADER.size].ljust(_HEADER.size, b"\0"))
     if magic != b"KDMV" or not sectors[0]:
@@ -63,10 +63,10 @@ def header(head: bytes) -> Header | None:
 
 
 def is_whole(read: Read, length: int) -> bool:
-    """Return True if a sparse file of ``length`` bytes has all that its tables point to.
+    """Return True unless a sparse VMDK of ``length`` bytes is truncated or has a damaged header.
 
-    QEMU reads zeros past the end of a file. ``qemu-img check`` misses lost tables, and a cut in the
-    last grain.
+    QEMU reads zeros past the end of a file. ``qemu-img check`` misses lost grain tables, and a
+    truncated last grain.
     """
     head = read(0, SECTOR).ljust(SECTOR, b"\0")
     first = header(head)
@@ -96,7 +96,7 @@ def _sectors(read: Read, sector: int, count: int) -> tuple[int, ...]:
 
 
 def descriptor(data: bytes, name: str) -> Descriptor:
-    """Return the descriptor ``data`` of the disk ``name``; other data has no extents."""
+    """Parse the VMDK descriptor of the disk ``name``; data of another kind yields no extents."""
     text = decode(data).partition("\0")[0]
     matches = [_EXTENT.fullmatch(line) for line in text.split("\n") if _ACCESS.match(line)]
     extents = tuple(
@@ -114,7 +114,7 @@ def descriptor(data: bytes, name: str) -> Descriptor:
 
 
 def render(extents: Iterable[Extent]) -> str:
-    """Return a descriptor that has nothing but ``extents``."""
+    """Return the text of a minimal VMDK descriptor that lists ``extents``."""
     lines = ["version=1", "CID=fffffffe", "parentCID=ffffffff", 'createType="twoGbMaxExtentSparse"']
     for extent in extents:
         offset = f" {extent.offset // SECTOR}" if extent.kind == FLAT else ""

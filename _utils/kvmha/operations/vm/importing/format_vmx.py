@@ -54,13 +54,20 @@ def parse(data: bytes, name: str) -> Machine:
             *(_other_drive(keys, place) for place in drives if place not in disks),
             *filter(_LEFT_OUT.fullmatch, devices),
         ),
-        obstacles=(*_cut(text, name), *_unreadable(keys, name), *_obstacles(keys, name, disks)),
+        obstacles=(
+            *_truncation(text, name),
+            *_unreadable(keys, name),
+            *_obstacles(keys, name, disks),
+        ),
     )
     return with_settings(machine, keys)
 
 
 def with_settings(machine: Machine, keys: Settings) -> Machine:
-    """Add the boot disk, CPU layout and identity in VMware's ``keys``, which an OVF has too."""
+    """Return ``machine`` with the boot disk, CPU layout and IDs from VMware's settings ``keys``.
+
+    An OVF descriptor can contain these settings, too.
+    """
     places = [disk.place for disk in machine.disks]
     named, kinds = (
         re.findall(r"[\w:]+", keys.get(key, "").lower())
@@ -81,7 +88,7 @@ def with_settings(machine: Machine, keys: Settings) -> Machine:
 
 
 def _generation(keys: Settings) -> str:
-    """Return the ID from which QEMU gives the guest the same two numbers, as virt-v2v does."""
+    """Convert VMware's two halves of the VM generation ID to a UUID for QEMU, as virt-v2v does."""
     halves = [keys.get(key, "").strip() for key in ("vm.genid", "vm.genidx")]
     if not all(re.fullmatch("-?[0-9]{1,20}", half) for half in halves):
         return ""
@@ -89,7 +96,7 @@ def _generation(keys: Settings) -> str:
     return uuid_in(data.hex(), swapped=True)
 
 
-def _cut(text: str, name: str) -> Iterator[str]:
+def _truncation(text: str, name: str) -> Iterator[str]:
     if re.fullmatch(r'[\w.:-]+ *(= *("[^"]*)?)?', text.rpartition("\n")[2]):
         yield f"{name} is incomplete: it ends within a setting (hint: copy it again)"
 
@@ -99,7 +106,7 @@ def _on(keys: Settings, key: str, default: str = "false") -> bool:
 
 
 def _drives(keys: Settings, devices: list[str]) -> list[str]:
-    """Return the places of all drives: the one that boots, then by bus and address."""
+    """Return the addresses of all drives, such as ``scsi0:0``: the boot drive, then by bus."""
     first = keys.get("bios.hddorder", "").lower().split(",")[0].strip()
     drives = [
         (match[0] != first, BUSES.index(match[1]), int(match[2]), int(match[3]), match[0])
@@ -135,7 +142,7 @@ def _card(keys: Settings, card: str) -> Card:
 
 
 def _unreadable(keys: Settings, name: str) -> Iterator[str]:
-    """Yield an obstacle for each value that would otherwise count as its default."""
+    """Yield an obstacle for each invalid value, which would otherwise be read as its default."""
     for key, value in keys.items():
         word = value.strip().lower()
         if _SWITCH.fullmatch(key) and word not in ("", *_TRUE, *_FALSE):

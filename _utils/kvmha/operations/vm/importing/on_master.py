@@ -1,4 +1,4 @@
-"""Importing a VM: its disks go to a new folder, and a deployment does the rest."""
+"""The job that imports a VM: it copies the disks to a new folder, for a deployment to start."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ from kvmha.stack.vms.domain.pillar_entry import with_vm
 def apply(
     master: Master, request: Request, *, networks: Networks, virtio: bool, test: bool
 ) -> dict[str, Any]:
-    """Return the plan, and once the disks are there the ``entry``; see ``kvmha.import_vm``."""
+    """Import a VM; return the changes, and its pillar ``entry`` once the disks are copied.
+
+    See ``salt-run kvmha.import_vm``.
+    """
     entry: dict[str, Any] = {}
     work = partial(_plan, request=request, networks=networks, virtio=virtio, entry=entry)
     result = run(master, f"the import of {request.path}", work, confirm="", test=test, needs=BASIC)

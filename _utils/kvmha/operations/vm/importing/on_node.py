@@ -1,4 +1,4 @@
-"""An import on a node. The VM's folder is made under another name, and appears when it is whole."""
+"""Importing a VM on a node, into a hidden directory that is renamed when complete."""
 
 from __future__ import annotations
 
@@ -31,9 +31,10 @@ _COPIES = "copies"  # in the unfinished folder: the disks as the source has them
 
 @immutable
 class ImportRecord:
-    """Which files a folder was made from, and in the end what its guest has drivers for.
+    """The ``import.json`` in an imported VM's folder, which identifies its source files.
 
-    ``uuid`` is that of the source, if this VM has it.
+    ``drivers`` is set when the import has finished. ``uuid`` is the source's UUID, if this VM has
+    kept it.
     """
 
     source: str
@@ -45,7 +46,7 @@ class ImportRecord:
 
 @looks
 def abilities(here: NodeContext) -> Abilities:
-    """Return what this node has for an import."""
+    """Return whether this node has virt-v2v, and its bridges and mounted cluster filesystems."""
     bridges = sorted(path.parent.name for path in Path("/sys/class/net").glob("*/bridge"))
     mounted = [fs.name for fs in here.cluster.storage.filesystems if _is_mounted(fs)]
     return Abilities(v2v.is_installed(here.runner), tuple(bridges), tuple(mounted))
@@ -53,7 +54,7 @@ def abilities(here: NodeContext) -> Abilities:
 
 @looks
 def survey(here: NodeContext, request: Request) -> Survey:
-    """Return the VM, all obstacles on this node, and what earlier runs have done."""
+    """Inspect the source; return its VM, any obstacles, and the progress of earlier runs."""
     seen = _survey(here, request, importing_reader.preview(here, request.path))
     if not seen.imported:
         refuse_busy(seen.folder)
@@ -62,7 +63,10 @@ def survey(here: NodeContext, request: Request) -> Survey:
 
 @lasts
 def convert(here: NodeContext, request: Request, stamp: str) -> Survey:
-    """Make the VM's folder from the files whose survey had ``stamp``; return a new survey."""
+    """Copy and convert the source into the VM's folder; return the updated survey.
+
+    ``stamp`` comes from the earlier survey, and ensures that the source files have not changed.
+    """
     folder = _folder(here, request.filesystem, _valid(request.name))
     with running(str(folder), IMPORT, here.node, here.tell, request.path) as task:
         reader = Reader(here, task, request.path, stamp)
@@ -112,7 +116,7 @@ def _survey(here: NodeContext, request: Request, found: Findings) -> Survey:
     done, begun = _read(folder), _read(_draft(folder))
     if done and done.stamp == stamp:
         return replace(seen if done.uuid == machine.uuid else other, imported=done.drivers)
-    if machine.uuid and (twin := next(_having(here, machine.uuid, _draft(folder)), "")):
+    if machine.uuid and (twin := next(_users_of_uuid(here, machine.uuid, _draft(folder)), "")):
         seen = replace(other, twin=twin)
     disks = desired.disk_files(machine)
     earlier = _draft(folder).glob(f"{_COPIES}/*") if begun and begun.stamp == stamp else iter(())
@@ -128,7 +132,7 @@ def _survey(here: NodeContext, request: Request, found: Findings) -> Survey:
         ((file not in copied) + request.uses_v2v) * found.needs.get(disk.file, 0)
         for file, disk in disks.items()
     )
-    with suppress(FileNotFoundError):  # an import that runs
+    with suppress(FileNotFoundError):  # a running import may remove files
         needed -= sum(path.stat().st_blocks * 512 for path in _leftovers(_draft(folder), copied))
     with noting(obstacles):
         hint = "free some space, or choose another filesystem: filesystem=NAME"
@@ -137,7 +141,7 @@ def _survey(here: NodeContext, request: Request, found: Findings) -> Survey:
     return replace(seen, obstacles=tuple(obstacles), unverified=unverified, copied=copied)
 
 
-def _having(here: NodeContext, uuid: str, own: Path) -> Iterator[str]:
+def _users_of_uuid(here: NodeContext, uuid: str, own: Path) -> Iterator[str]:
     """Yield the VMs that have ``uuid``, and the folders of other imports, finished or not."""
     for vm in here.cluster.vms:
         if vm.domain and (vm.domain.uuid or "").lower() == uuid:
@@ -155,7 +159,7 @@ def _leftovers(draft: Path, copied: tuple[str, ...]) -> list[Path]:
 
 
 def _copy(reader: Reader, machine: Machine, folder: Path) -> list[Path]:
-    """Write the disks that ``folder`` lacks; return all."""
+    """Copy the disks that ``folder`` still lacks; return the paths of all disks."""
     disks = {folder / file: disk for file, disk in desired.disk_files(machine).items()}
     here, partial = reader.here, folder / "partial"
     files.make_folder(folder, mode=0o700)

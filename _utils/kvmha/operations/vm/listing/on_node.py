@@ -21,13 +21,13 @@ from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.vms.libvirt import format_virsh
 from kvmha.stack.vms.libvirt.client import Libvirt
 
-_BATCHES = 8  # of questions to guest agents: one that hangs delays only its batch
+_BATCHES = 8  # of guest agent queries: one that hangs delays only its batch
 _NEEDS = BASIC - {Aspect.MINION} | {Aspect.VM_BACKUPS}
 
 
 @immutable
 class Details:
-    """``used`` is the bytes that the VM takes on the storage. ``unknown`` explains any gap."""
+    """A VM's IP addresses and ``used`` bytes of storage; ``unknown`` explains missing values."""
 
     has_single_lines = True
 
@@ -46,7 +46,7 @@ class Overview:
 
 @looks
 def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
-    """Return this node's share of the list of ``vms``, or of all."""
+    """Return this node's data for the VM list: for ``vms``, or for all VMs if that is empty."""
     named = [vm for vm in here.cluster.vms if not vms or vm.name in vms]
     node = readers.observe(here, _NEEDS, vms=vms or None, usage=True)
     if node.is_dc and not is_at_rest(node.require(Crm), named):
@@ -64,7 +64,7 @@ def overview(here: NodeContext, vms: tuple[str, ...] = ()) -> Overview:
 
 
 def is_at_rest(view: Crm, vms: Sequence[Vm]) -> bool:
-    """Return True if each of ``vms`` runs or is kept stopped, and nothing is under way."""
+    """Return True if each of ``vms`` runs or is stopped on purpose, and no action is pending."""
     names = (vm.resource for vm in vms)
     is_due = any(bool(view.resources.get(name)) == (name in view.stopped) for name in names)
     return not (is_due or view.transitions)
@@ -90,15 +90,18 @@ def _details(here: NodeContext, vms: Sequence[Vm], running: Sequence[str]) -> di
 
 
 def _addresses(here: NodeContext, vms: Sequence[str]) -> dict[str, tuple[str, ...]]:
-    """Ask the guest agents. virsh goes on after a failed command, and the last one cannot fail."""
-    mark = uuid.uuid4().hex  # a guest names its interfaces, and must not know it
+    """Query the guest agents of ``vms`` for their IP addresses, in one virsh call.
+
+    virsh continues after a failed command, and the last command, ``echo``, cannot fail.
+    """
+    mark = uuid.uuid4().hex  # random, so that a guest cannot use it as an interface name
     commands = (f"domifaddr {shlex.quote(vm)} --source agent; echo {mark}" for vm in vms)
     parts = Libvirt(here.runner, here.uri).run("; ".join(commands)).split(mark)
     return {vm: format_virsh.addresses(part) for vm, part in zip(vms, parts, strict=False)}
 
 
 def _used(here: NodeContext, vm: Vm) -> int:
-    """Count all files in the VM's folders, so its snapshots too, and its block devices in full."""
+    """Return the bytes that ``vm`` uses: its files, with snapshots, and its whole block devices."""
     paths = {Path(path_of(here.cluster, vm, disk)) for disk in vm.disks if not disk.is_block}
     for filesystem in (here.cluster.filesystem_of(vm), *here.cluster.filesystems_of_disks(vm)):
         paths.update(Path(filesystem.mount, vm.name).rglob("*") if filesystem else ())

@@ -67,7 +67,7 @@ def _check(
 def _plan(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
     sources = [job.snapshot.node(host) for host in job.hosts(vms) if host != to]
     unheard = [it.name for it in sources if not it.answered or it.failure]
-    job.leave_out(unheard)  # Pacemaker needs no minion there
+    job.leave_out(unheard)  # Pacemaker can move VMs off a host without its minion
     todo = job.ask(_leader(job, job.hosts(vms)), on_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
@@ -75,7 +75,7 @@ def _plan(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
 
     def _perform() -> Plan:
         hosts = job.hosts(todo.interrupted)
-        # Not the target: if that dies, the source is left to say so.
+        # Run on the source host: if the target dies, the source can still report that.
         done = job.ask(_leader(job, hosts or job.hosts(vms)), on_node.move, vms, to, todo)
         job.find_power_cuts(hosts)
         return done
@@ -89,6 +89,9 @@ def _plan(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
 
 
 def _leader(job: Job, preferring: Sequence[str]) -> str:
-    """A host with a full disk may answer, but cannot simulate."""
+    """Choose the node that plans and runs the move, avoiding unhealthy hosts.
+
+    A host with a full disk may respond, but cannot run crm_simulate.
+    """
     sick = job.snapshot.sick_hosts
     return job.leader(preferring=preferring, without=() if job.node in sick else sick)

@@ -27,7 +27,7 @@ from kvmha.stack.vms.files.tasks.lock import refuse_busy, vm_locks
 
 @looks
 def plan(here: NodeContext, vms: tuple[str, ...], to: str) -> Plan:
-    """Return the move of ``vms`` to the node ``to``, with all that moves or restarts with them.
+    """Plan the move of ``vms`` to the node ``to``, with all resources that move or restart too.
 
     Raises Refused unless Pacemaker would take them there, and leave them there.
     """
@@ -99,7 +99,7 @@ def _refuse_return(here: NodeContext, steered: str, vms: tuple[str, ...], to: st
 
 @looks
 def plan_cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
-    """Return the end of the migrations of ``vms``, with their progress."""
+    """Plan to cancel the live migrations of ``vms``; notes show their progress."""
     root, changes, notes = cib.parse(pacemaker.require_cib(here.runner)), [], []
     migrations = _migrations(here, vms)
     for vm in vms:
@@ -117,7 +117,7 @@ def plan_cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
 
 @acts
 def cancel(here: NodeContext, vms: tuple[str, ...]) -> Plan:
-    """End the migrations of ``vms``, and return where they run; one may have arrived meanwhile."""
+    """Cancel the live migrations of ``vms``; raise KvmhaError if one has already completed."""
     todo, first = plan_cancel(here, vms), _migrations(here, vms)
 
     def going_on() -> str:

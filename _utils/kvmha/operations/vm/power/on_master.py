@@ -54,7 +54,7 @@ def _plan_stop(job: Job, vms: tuple[str, ...], force: bool) -> Work:
         done = job.ask_each(nodes, vm_power.stop, vms, force)
         if not force:
             job.find_power_cuts(hosts)
-        return max(done.values(), key=lambda plan: len(plan.changes))  # of the node that wrote
+        return max(done.values(), key=lambda plan: len(plan.changes))  # that node changed the CIB
 
     if not todo:
         return Work(notes=[f"{vm} is stopped already" for vm in vms])
@@ -80,8 +80,8 @@ def start(
     )
 
 
-def _resume(job: Job, vm: str) -> JobStep | None:
-    """Return the step that lets ``vm`` go on, if it is paused or asleep."""
+def _resume_step(job: Job, vm: str) -> JobStep | None:
+    """Return the step that resumes ``vm`` if it is paused or suspended; otherwise None."""
     hosts = job.snapshot.hosts(vm)
     if not hosts or hosts != job.snapshot.paused(vm):
         return None
@@ -98,7 +98,7 @@ def _plan_start(job: Job, vms: tuple[str, ...]) -> Work:
         preferring=[it.name for it in job.snapshot.nodes if all(map(it.has_mounted, homes))]
     )
     todo = job.ask(leader, vm_power.plan_start, vms)
-    resumes = {vm: step for vm in vms if (step := _resume(job, vm))}
+    resumes = {vm: step for vm in vms if (step := _resume_step(job, vm))}
     if not todo:
         notes = [f"{vm} runs already" for vm in vms if vm not in resumes]
         return Work(list(resumes.values()), notes=notes)

@@ -15,9 +15,10 @@ from kvmha.stack.vms.libvirt.blocks import Blocks
 
 
 class Disks(Handler):
-    """Updates the disks, firmware state and seeds of the VMs that run on this node.
+    """Updates the disks, firmware state and seed disks of the VMs that run on this node.
 
-    In a deployment it copies no disks: the last step does that, without the cluster's lock.
+    Within a deployment it copies no disks: the deployment's last step does that, without the
+    cluster's lock.
     """
 
     def plan(self) -> Plan:

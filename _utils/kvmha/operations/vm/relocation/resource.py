@@ -1,4 +1,4 @@
-"""Pacemaker's part in the move of a VM: its ``config``, its constraints, and a short stop."""
+"""The CIB changes for moving a VM to another filesystem: ``config``, constraints, a short stop."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ _SAVE_SECONDS = 60
 
 
 def stop(runner: Runner, vm: str, seconds: float) -> Edit:
-    """Return the edit that keeps ``vm`` stopped for ``seconds`` from now."""
+    """Return the CIB edit that keeps ``vm`` stopped for the next ``seconds``."""
     ban = partial(steering.keep_stopped, resource=vm_resource(vm), until=time.time() + seconds)
     return plain(runner, f"stop {vm}", ban, vm_resource(vm), is_task=True)
 
 
 def point_stopped(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[], None]) -> None:
-    """Make the stopped ``vm`` start from its new folder, unless ``check`` raises."""
+    """Point the resource of the stopped ``vm`` at its new folder; ``check`` may raise to abort."""
 
     def edit(root: Any) -> None:
         status = pacemaker.status(runner)
@@ -52,7 +52,10 @@ def point_stopped(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[],
 
 
 def point_running(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[], None]) -> None:
-    """Do the same for a running VM, without a restart."""
+    """Point the resource of the running ``vm`` at its new folder, without a restart.
+
+    ``check`` is called before the change, and may raise to abort it.
+    """
     for _ in range(TRIES):
         pacemaker.settle(runner, BUSY_SECONDS)
         base = _between_switches(runner)
@@ -65,7 +68,7 @@ def point_running(runner: Runner, spec: ClusterSpec, vm: Vm, check: Callable[[],
 
 
 def require_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
-    """Raise KvmhaError unless ``vm`` starts from its folder, even after a power cut."""
+    """Raise KvmhaError unless the live CIB and its copy on disk start ``vm`` from its folder."""
     folder = Path(spec.folder_of(vm))
 
     def doubt(text: str | None = None) -> str:
@@ -78,7 +81,7 @@ def require_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
 
 
 def tie_to_home(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
-    """Give ``vm`` the constraints of the filesystem that it is on now."""
+    """Make the constraints of ``vm`` match the filesystem that it is on now."""
     tie(runner, vms.on_filesystems(spec, vm))
     if spec.lockspace and spec.lockspace == spec.filesystem_of(vm):
         untie(runner, vm.name, {it.id for it in vms.on_lockspace(vm, spec.lockspace)})
@@ -96,7 +99,11 @@ def _point(root: Any, spec: ClusterSpec, vm: Vm) -> None:
 
 
 def _between_switches(runner: Runner) -> str:
-    """Return a CIB without the holds of a switch: the end of one would lift those of another."""
+    """Wait until no other live change of a resource definition is in progress; return the CIB.
+
+    Such a change keeps resources unmanaged for a while, and the end of one would undo that for the
+    other.
+    """
     text = ""
 
     def held() -> str:

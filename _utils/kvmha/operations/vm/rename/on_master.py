@@ -22,7 +22,7 @@ from kvmha.stack.vms.files.names import HOW_TO
 def apply(
     master: Master, vm: str, *, allow: AllowanceLike = "", confirm: str = "", test: bool = False
 ) -> dict[str, Any]:
-    """Rename the VM that the pillar calls ``vm``; see ``salt-run kvmha.rename_vm``."""
+    """Rename a VM to ``vm``, its new name in the pillar; see ``salt-run kvmha.rename_vm``."""
     cluster = master.cluster(None)[1]
     if not any(it.name == vm and it.former_names for it in cluster.vms):
         hint = f"set name: NEW and former_names: [OLD], then give this command NEW; see {HOW_TO}"

@@ -32,10 +32,10 @@ def apply(
     allow: AllowanceLike = "",
     test: bool = False,
 ) -> dict[str, Any]:
-    """Restart ``vms`` and return what was done, as a plan; see ``salt-run kvmha.restart_vm``.
+    """Restart ``vms``, and return the changes as a plan; see ``salt-run kvmha.restart_vm``.
 
-    After a wait for ``window`` it is planned again, and refused if it then stops other VMs than
-    those in ``confirm``.
+    After waiting for the maintenance ``window``, the restart is planned again. It is refused if it
+    would then stop VMs that are not in ``confirm``.
     """
     vms_named(master.cluster(None)[1], vms)
     work, title = partial(_plan, vms=vms, to=to, force=force), f"the restart of {', '.join(vms)}"
@@ -58,7 +58,7 @@ def apply(
 def _check(job: Job, vms: Sequence[str], todo: Plan) -> None:
     """Raise Refused if a VM that ``todo`` interrupts would not start again."""
     if {*todo.interrupted} - {*vms}:
-        job.look(job.needs)  # the first look has not waited for their hosts
+        job.look(job.needs)  # the first query did not wait for the other VMs' hosts
     refuse(texts(failing_restarts(job, todo, todo.interrupted)))
 
 

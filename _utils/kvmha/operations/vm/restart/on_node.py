@@ -36,7 +36,7 @@ from kvmha.stack.vms.files.tasks import lock
 
 @looks
 def plan_restart(here: NodeContext, vm: str, to: str, force: bool) -> Plan:
-    """Return ``plan``; raise Refused if the VM is busy, or has changes that are not deployed."""
+    """Plan the restart of ``vm``; raise Refused if it is busy, or has undeployed changes."""
     from kvmha.stack.handlers import StepContext, domain  # noqa: PLC0415 - ADR 80
 
     folder, todo = here.cluster.folder_of(here.vm(vm)), plan(here.runner, vm, to, force=force)
@@ -60,10 +60,10 @@ def restart(here: NodeContext, vm: str, to: str, force: bool, expect: str | None
 
 
 def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
-    """Return the restart of ``vm`` on the node ``to``, by default where it runs.
+    """Plan the restart of ``vm`` on the node ``to``, by default on its current host.
 
-    The change ``hits`` every VM that stops with it. Raises Refused where Pacemaker would not stop
-    the VM, not start it there, or not leave it there.
+    The change's ``hits`` list every VM that stops with it. Raises Refused if Pacemaker would not
+    stop the VM, not start it there, or not leave it there.
     """
     base = pacemaker.require_cib(runner)
     root, resource, why = cib.parse(base), vm_resource(vm), f"salt-run kvmha.explain {vm}"
@@ -81,7 +81,7 @@ def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
     if len(hosts) != 1:
         raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
     target = to or hosts[0]
-    stopping, starting, afterwards = _rehearse(runner, base, resource, target)
+    stopping, starting, afterwards = _simulate_phases(runner, base, resource, target)
     if resource not in _interrupted(stopping):
         raise Refused(f"Pacemaker would not stop and start {vm} now", hint=why)
     if (resource, target) not in {(item.action.resource, item.action.target) for item in starting}:
@@ -110,10 +110,10 @@ def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
     )
 
 
-def _rehearse(
+def _simulate_phases(
     runner: Runner, text: str, resource: str, target: str
 ) -> Iterator[tuple[Consequence, ...]]:
-    """Yield the cluster's actions with both constraints, then with one, then with none."""
+    """Simulate a restart; yield Pacemaker's actions for the stop, the start, and afterwards."""
     stop = partial(_stop, resource=resource, target=target, seconds=600)
     for change in (stop, partial(steering.let_start, resource=resource), steering.forget):
         change(root := cib.parse(text))
@@ -134,7 +134,7 @@ def _interrupted(expected: Iterable[Consequence]) -> set[str]:
 
 
 def longest(spec: ClusterSpec, todo: Plan) -> float:
-    """Return the seconds that ``todo`` may take by the timeouts of its VMs, one after the other."""
+    """Return the longest time in seconds that ``todo`` may take: the sum of its VMs' timeouts."""
     names = {name for change in todo.changes for name in change.hits}
     vms = [vm for vm in spec.vms if vm.name in names]
     return sum((migration_time.to_stop(vm) + vm.start_timeout for vm in vms), ZERO).total_seconds()
@@ -150,7 +150,7 @@ def apply(
     tell: Callable[[str], None] = lambda _: None,
     while_stopped: Callable[[], None] = lambda: None,
 ) -> Plan:
-    """Carry out ``todo``, and return the changes made.
+    """Restart ``vm`` as planned in ``todo``, and return the changes made.
 
     If this process dies, the VM starts after ``seconds``. ``force`` cuts its power, if it runs
     here. Raises KvmhaError when the VM did not stop or did not start.

@@ -1,4 +1,4 @@
-"""The master's side of the restore of a VM."""
+"""The job that restores a VM from a backup."""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Restoring a VM on a node: copy beside its files, stop it, exchange them, start it. See ADR 54."""
+"""Restoring a VM on a node. See ADR 54.
+
+The backup is copied next to the VM's files. Then the VM is stopped, its files are replaced, and it
+is started again.
+"""
 
 from __future__ import annotations
 
@@ -52,7 +56,7 @@ _FREEING_SECONDS = 120.0
 
 @immutable
 class Preview:
-    """The restore of ``backup``: its ``plan``, and the VM's ``entry`` if it is new."""
+    """The preview of a restore: its ``plan``, and a pillar ``entry`` if the VM is new."""
 
     backup: str
     plan: Plan
@@ -61,7 +65,7 @@ class Preview:
 
 @looks
 def preview(here: NodeContext, request: Request) -> Preview:
-    """Return the plan of ``restore``. It reads the manifests, and not yet the disks."""
+    """Plan the restore of a VM. This reads the backup's manifests, but not its disk data."""
     work = survey(here, request)
     notes = refuse_busy(str(work.folder))
     stopping = stop.plan(here, work)
@@ -72,7 +76,7 @@ def preview(here: NodeContext, request: Request) -> Preview:
 
 @lasts
 def restore(here: NodeContext, request: Request, expect: str) -> Plan:
-    """Apply the plan of ``preview`` whose digest is ``expect``; return notes for the user."""
+    """Restore a VM, and return notes for the user; ``expect`` is the previewed plan's digest."""
     try:
         return _restore(here, request, expect)
     except Damaged:
@@ -105,7 +109,7 @@ def _restore(here: NodeContext, request: Request, expect: str) -> Plan:
 
 def _replace(here: NodeContext, task: Task, work: Restore, stopping: Plan | None) -> Plan:
     """Stop the VM, give it the data of the backup, and start it if it ran."""
-    name, starts = work.vm.name, _starts(work, stopping)
+    name, starts = work.vm.name, _should_start(work, stopping)
     _write_record(work, replace(work.before, starts=starts))
     with nullcontext() if stopping is None else stop.stopped(here, task, work):
         _exchange(here, task, work)
@@ -128,7 +132,7 @@ def _replace(here: NodeContext, task: Task, work: Restore, stopping: Plan | None
 def _start(here: NodeContext, work: Restore, stopping: Plan | None) -> Plan:
     name = work.vm.name
     command = command_line("start_vm", name)
-    if _starts(work, stopping):
+    if _should_start(work, stopping):
         here.tell(f"starting {name}")
         try:
             return vm_power.start(here, (name,))
@@ -140,8 +144,8 @@ def _start(here: NodeContext, work: Restore, stopping: Plan | None) -> Plan:
     return Plan(notes=(f"now let the cluster take {name} over: {DEPLOY}{start}",))
 
 
-def _starts(work: Restore, stopping: Plan | None) -> bool:
-    """Return True if the VM was meant to run before this restore, or before a killed one."""
+def _should_start(work: Restore, stopping: Plan | None) -> bool:
+    """Return True if the VM was meant to run before this restore, or before an interrupted one."""
     can_start = stopping is not None and bool(work.before.xml) and not work.vm.stopped
     return can_start and (bool(stopping) or work.before.starts)
 
@@ -172,7 +176,7 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
     if work.xml != work.before.xml:
         old, new = ("as created", "UUID and MACs") if work.before.xml else (None, "hardware")
         changes.append(Change.between(f"domain:{name}", old, f"{new} of {source}"))
-    if _starts(work, stopping):
+    if _should_start(work, stopping):
         changes.append(Change(Action.RUN, f"vm:{name}", None, "start"))
     return Plan(tuple(changes), notes=(*_warnings(work), *_notes(work)))
 
@@ -206,7 +210,10 @@ def _notes(work: Restore) -> Iterator[str]:
 
 
 def _prepare(here: NodeContext, task: Task, work: Restore) -> None:
-    """Read all of the backup while the VM runs: copy the disks that fit, and verify the rest."""
+    """Read the whole backup before the VM stops: copy disks to temporary files, or verify them.
+
+    A disk that is overwritten in place, or needs the old file's space, can only be verified.
+    """
     files.make_folder(work.folder)
     for disk in work.disks:
         if disk in work.late_disks:
@@ -216,7 +223,7 @@ def _prepare(here: NodeContext, task: Task, work: Restore) -> None:
 
 
 def _copy(here: NodeContext, task: Task, work: Restore, disk: Destination) -> None:
-    """Write a device, or the draft of a file. No bitmap comes along."""
+    """Write one disk of the backup to its device or temporary file, without dirty bitmaps."""
     layers = work.backup.layers[disk.disk.target]
     if disk.is_device:
         with blockdev.held(str(disk.path)) as taken:
@@ -230,7 +237,10 @@ def _copy(here: NodeContext, task: Task, work: Restore, disk: Destination) -> No
 
 
 def _await_room(task: Task, path: Path, size: int) -> None:
-    """Cluster filesystems free the blocks of a deleted file in the background."""
+    """Wait a limited time for ``size`` bytes of free space at ``path``.
+
+    Cluster filesystems free the blocks of a deleted file in the background.
+    """
 
     def lacking() -> str:
         try:
@@ -245,7 +255,10 @@ def _await_room(task: Task, path: Path, size: int) -> None:
 
 
 def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
-    """Replace disks and firmware state. From the first change on, the VM has no domain XML."""
+    """Replace the VM's disks and firmware state with those of the backup.
+
+    Its domain XML is replaced by a placeholder first, so that it cannot start from partial data.
+    """
     volumes = [disk.volume for disk in work.vm.disks if disk.volume]
     with lvm.active(here.runner, here.cluster, volumes):
         for disk in work.disks:

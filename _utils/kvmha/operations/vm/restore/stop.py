@@ -25,18 +25,21 @@ from kvmha.stack.vms.libvirt.processes import guests
 
 _POLL_SECONDS, _UNLOCK_SECONDS = 5.0, 15.0
 _F_OFD_GETLK, _FLOCK = 36, struct.Struct("hhqqi4x")
-_WRITER_BYTE = 101  # which a QEMU that may write has locked: block/file-posix.c
+_WRITER_BYTE = 101  # locked by a QEMU with write permission: block/file-posix.c
 
 
 def plan(here: NodeContext, work: Restore) -> Plan | None:
-    """Return the stop of the VM, or None if it has no resource; raise Refused for an obstacle."""
+    """Plan the VM's stop; return None if it has no resource, and raise Refused for an obstacle."""
     if work.entry or not _resources(status := pacemaker.status(here.runner), work):
         return None
     return _plan(here, work, status)
 
 
 def wait_until_possible(here: NodeContext, task: Task, work: Restore) -> Plan:
-    """Return the stop as it is now. Maintenance and the like only delay it, and keep the copy."""
+    """Wait until Pacemaker can stop the VM, and return a fresh plan for that.
+
+    Obstacles such as maintenance mode only delay the restore, so that the copied data is not lost.
+    """
     tell_once = lru_cache(maxsize=1)(here.tell)
     while True:
         status = pacemaker.status(here.runner)
@@ -52,7 +55,7 @@ def wait_until_possible(here: NodeContext, task: Task, work: Restore) -> Plan:
 
 @contextmanager
 def stopped(here: NodeContext, task: Task, work: Restore) -> Iterator[None]:
-    """Stop the VM for the block; raise TimedOut unless Pacemaker confirms that for all nodes."""
+    """Stop the VM before the ``with`` block; raise TimedOut unless Pacemaker confirms the stop."""
     name = work.vm.name
 
     def doubt() -> str:
@@ -124,7 +127,10 @@ def _resources(status: Mapping[str, Any], work: Restore) -> list[Mapping[str, An
 
 
 def _has_writer(path: Path) -> bool:
-    """Ask as QEMU does before it opens an image. OCFS2 and GFS2 answer for all nodes."""
+    """Return True if a QEMU holds the write lock on the image ``path``.
+
+    QEMU makes the same test before it opens an image. On OCFS2 and GFS2, it covers all nodes.
+    """
     question = _FLOCK.pack(fcntl.F_WRLCK, os.SEEK_SET, _WRITER_BYTE, 1, 0)
     try:
         with path.open("rb") as image:

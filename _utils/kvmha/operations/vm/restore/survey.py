@@ -1,4 +1,4 @@
-"""What a restore would write where, and what is in its way. Changes nothing. See ADR 54."""
+"""Determining where a VM restore writes, and its obstacles, without changes. See ADR 54."""
 
 from __future__ import annotations
 
@@ -35,9 +35,10 @@ _OWN_DISKS = "devices/disk[source/@file | source/@dev][not(readonly|shareable or
 
 @immutable
 class Request:
-    """Restore ``backup`` of ``vm``, which the ``cluster`` of this name made, as the VM ``to``.
+    """A request to restore ``backup`` of ``vm``, optionally under the new name ``to``.
 
-    With ``delete_first``, the VM's disk files make room for the copy.
+    ``cluster`` names the cluster that made the backup. ``delete_first`` deletes the VM's disk files
+    before the copy, to free space.
     """
 
     vm: str
@@ -59,10 +60,12 @@ class Request:
 
 @immutable
 class RestoreRecord:
-    """``.restore.json``: the domain ``xml`` that the VM had before, and whether it ``starts``.
+    """A VM's ``.restore.json``: the state of a restore in progress, and of the last finished one.
 
-    The last restore that finished was of ``backup``, at ``time``. A VM that is not in the pillar
-    has a note with its ``entry``, and the ``result`` by which a second run knows it.
+    ``xml`` is the domain XML from before the restore, and ``starts`` is True if the VM must be
+    started afterwards. ``backup`` and ``time`` describe the last finished restore. For a VM that is
+    not in the pillar, ``entry`` is a note with its pillar entry, and ``result`` lets a second run
+    recognize the restore as done.
     """
 
     xml: str = ""
@@ -80,7 +83,7 @@ class RestoreRecord:
 
 @immutable
 class Destination:
-    """The file or device ``path`` takes ``disk``, and then has ``size`` bytes in ``format``."""
+    """The file or device ``path`` to which ``disk`` is restored, with its size and format."""
 
     disk: SavedDisk
     path: Path
@@ -90,15 +93,16 @@ class Destination:
 
     @property
     def draft(self) -> Path:
-        """The hidden name under which a file is written."""
+        """The hidden temporary file that is written first, and then renamed to ``path``."""
         return self.path.with_name(f".{self.path.name}.restored")
 
 
 @immutable
 class Restore:
-    """The restore of ``backup`` as ``vm``, which gets ``xml``.
+    """All inputs for restoring ``backup`` as ``vm``, with the new domain XML in ``xml``.
 
-    ``before`` is what to remember of it meanwhile. ``entry`` is for a pillar that lacks the VM.
+    ``before`` is the VM's state before the restore. ``entry`` is a pillar entry for the VM, if the
+    pillar has none.
     """
 
     request: Request
@@ -118,7 +122,7 @@ class Restore:
 
     @property
     def late_disks(self) -> list[Destination]:
-        """The disks that are written after their old data is given up."""
+        """The disks that can be written only after the VM stops, as their old data is lost."""
         return [disk for disk in self.disks if disk.is_device or self.request.delete_first]
 
     @property
@@ -130,14 +134,14 @@ class Restore:
 
     @property
     def firmware(self) -> list[Path]:
-        """The UEFI variables and the TPM that the VM has now, and loses."""
+        """The VM's current UEFI variables and TPM state, which the restore deletes."""
         is_own = self.variables.parent == self.folder and "_VARS." in self.variables.name
         variables = [self.variables] if is_own or self.backup.variables else []
         return [path for path in (*variables, self.folder / "tpm") if path.exists()]
 
     @property
     def encrypted(self) -> str:
-        """The targets of the disks that libvirt encrypts, or did at the backup."""
+        """The targets of the disks that are encrypted now or were at the backup, as text."""
         path = f"{_OWN_DISKS}[.//encryption]/target/@dev"
         named = {*domain.parse(self.xml).xpath(path), *self.backup.xml().xpath(path)}
         return ", ".join(
@@ -145,20 +149,23 @@ class Restore:
         )
 
     def result(self) -> str:
-        """Return a text that changes with the backup, and when anybody touches the disks."""
+        """Return a fingerprint of the backup's name and of the restored disks' change times."""
         found = (disk.path.stat() for disk in self.disks if disk.path.exists())
         return f"{self.backup.folder / self.backup.name} {[it.st_ctime_ns for it in found]}"
 
     @property
     def is_done(self) -> bool:
-        """Whether this very restore has been made, and waits for its entry in the pillar."""
+        """Whether this restore has already finished, and the VM only lacks its pillar entry."""
         text = files.read(xml_path(self.folder)) or ""
         is_whole = bool(text) and not domain.is_unfinished(text)
         return bool(self.entry) and is_whole and read_record(self.folder).result == self.result()
 
 
 def survey(here: NodeContext, request: Request) -> Restore:
-    """Return the restore; raise KvmhaError for a damaged backup, and Refused for an obstacle."""
+    """Work out the details of the requested restore, without changing anything.
+
+    Raises KvmhaError for a damaged backup, and Refused for an obstacle.
+    """
     name, is_clone = request.name, request.name != request.vm
     require_name(name)
     backup = find(here.cluster, request.vm, request.backup, request.cluster)
@@ -194,12 +201,12 @@ def survey(here: NodeContext, request: Request) -> Restore:
 
 
 def xml_path(folder: Path) -> Path:
-    """Return the domain XML in the folder of a VM."""
+    """Return the path of the domain XML in a VM's folder."""
     return folder / f"{folder.name}.xml"
 
 
 def record_path(folder: Path) -> Path:
-    """Return the ``RestoreRecord`` in the folder of a VM."""
+    """Return the path of the ``RestoreRecord`` in a VM's folder."""
     return folder / ".restore.json"
 
 
@@ -239,7 +246,10 @@ def _before(folder: Path) -> RestoreRecord:
 
 
 def _folder(cluster: ClusterSpec, name: str, listed: Vm | None, saved: domain.Element) -> Path:
-    """Return the VM's folder: by the pillar, else where it is or was, else on the first one."""
+    """Return the folder for the restored VM; raise Refused unless its filesystems are mounted.
+
+    The pillar decides. Otherwise it is where the VM is or was, or else on the first filesystem.
+    """
     filesystems = cluster.storage.filesystems
     if not filesystems:
         raise Refused(f"{name} needs a cluster filesystem", hint="see storage.filesystems")
@@ -289,7 +299,7 @@ def _destinations(
 
 
 def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
-    """Raise Refused if the folder has files, other than those of a killed restore of a new VM."""
+    """Raise Refused if the folder has files, except from an interrupted restore of a new VM."""
     name, text = restore.vm.name, files.read(xml_path(restore.folder)) or ""
     is_interrupted = domain.is_unfinished(text) and not restore.before.xml
     if any(restore.folder.glob("[!.]*")) and not is_interrupted:
@@ -311,7 +321,7 @@ def _refuse_unfit(here: NodeContext, restore: Restore) -> None:
         raise Refused(text, hint="restore with to=NAME")
     if moves.begun(cluster, vm):
         raise Refused(f"a disk of {vm.name} is being moved", hint=f"finish that: {DEPLOY}")
-    # Only a deployment decides that a volume or LUN may be written, and knows it again.
+    # Only a deployment decides that a volume or LUN may be written, and records its identity.
     if new := unwritten(vm, vm_disks.observe(here.runner, cluster, vm, {})):
         text = f"{', '.join(disk.place for disk in new)} is not a disk of {vm.name} yet"
         raise Refused(text, hint=f"first create the VM with {DEPLOY}")

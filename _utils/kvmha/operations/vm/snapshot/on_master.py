@@ -1,4 +1,4 @@
-"""The jobs for snapshots. Each is one step on one node, which goes on if the master is killed."""
+"""The jobs for VM snapshots. Each is one step on one node, which continues if the master dies."""
 
 from __future__ import annotations
 
@@ -120,7 +120,7 @@ def listed(master: Master, vm: str = "") -> dict[str, Any]:
 
 
 def text(answer: Mapping[str, Any]) -> str:
-    """Return ``listed`` as a table."""
+    """Format the result of ``listed`` as a table of snapshots."""
     rows = [
         (
             vm,
@@ -143,7 +143,7 @@ def node_with_files(job: Job, vm: str) -> str:
 
 
 def _reader(job: Job) -> str:
-    """Return a node that has the cluster filesystems: one in standby has none."""
+    """Return a node with the most cluster filesystems mounted; a node in standby has none."""
     mounts = {item.mount for item in job.cluster.storage.filesystems}
     counts = {node.name: sum(map(node.has_mounted, mounts)) for node in job.snapshot.nodes}
     return job.leader(without=[name for name in counts if counts[name] < max(counts.values())])

@@ -1,4 +1,7 @@
-"""Listing and cancelling need no lock, and one node for each filesystem. See ADR 72."""
+"""Listing and cancelling the VMs' background tasks, such as backups and clones. See ADR 72.
+
+Neither takes the cluster's lock, and one node for each filesystem is enough.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _ANY = Focus(any_node=True)
 
 
 class _Found(NamedTuple):
-    """A ``task``, as the node ``reader`` sees it in ``mount``."""
+    """A ``task`` that the node ``reader`` has found on the filesystem at ``mount``."""
 
     reader: str
     mount: str
@@ -33,7 +36,7 @@ class _Found(NamedTuple):
 
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
-    """Return the ``tasks`` of ``vms``, or of all; those that run come last."""
+    """Return the background ``tasks`` of ``vms``, or of all VMs; running tasks come last."""
     job = Job.begin(master, "the list of tasks", test=True, needs=[Aspect.STORAGE], focus=_ANY)
     found, notes = _find(job, vms)
     if notes and len(notes) == len(job.cluster.storage.filesystems):
@@ -43,14 +46,14 @@ def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
 
 
 def text(answer: Mapping[str, Any]) -> str:
-    """Return what ``listing`` has returned as a table."""
+    """Format the result of ``listing`` as a table of tasks."""
     rows = [_row(serialize.from_dict(TaskRecord, it), answer["time"]) for it in answer["tasks"]]
     lines = table([_COLUMNS, *rows]) if rows else ["There are no tasks."]
     return "\n".join([*lines, *answer["notes"]])
 
 
 def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
-    """End the tasks and the migrations of ``vms``; see ``salt-run kvmha.cancel``."""
+    """Cancel the background tasks and live migrations of ``vms``; see ``salt-run kvmha.cancel``."""
     from kvmha.operations.vm.clone.on_master import abandon  # noqa: PLC0415 - ADR 80
 
     if not vms:
@@ -86,7 +89,11 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
 
 
 def _end_installer(job: Job, found: _Found, *, test: bool) -> Plan:
-    """Ask its host, unless that is known to run no installer: it may be off, or in standby."""
+    """Clean up after a VM's interrupted installation.
+
+    The host that ran it does that, unless it is known to run no installer: it may be off, or in
+    standby.
+    """
     reader, mount, task = found
     if not test:
         seen = job.look([Aspect.HYPERVISOR])

@@ -1,4 +1,4 @@
-"""The tasks that a node sees on its filesystems, wherever they run."""
+"""Listing and cancelling VM tasks through the shared filesystems, on whichever node they run."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def listed(here: NodeContext, mount: str) -> tuple[TaskRecord, ...]:
 
 @lasts
 def cancel(here: NodeContext, mount: str, task: TaskRecord) -> str:
-    """End ``task``, wait for that, and return a note; raise KvmhaError if it was too late."""
+    """Cancel ``task``, wait for its end, and return a note; raise KvmhaError if it is too late."""
     lock.end(_folder(here, mount, task.vm), task.job, "by kvmha.cancel")
     same = (it for it in tasks.listed(mount) if (it.vm, it.kind) == (task.vm, task.kind))
     if (ended := next(same, task)).state == DONE:
@@ -36,7 +36,7 @@ def cancel(here: NodeContext, mount: str, task: TaskRecord) -> str:
 
 @acts
 def end_installer(here: NodeContext, mount: str, vm: str) -> None:
-    """Give up the interrupted installation of ``vm``."""
+    """Clean up after the interrupted installation of ``vm``."""
     from kvmha.stack.vms.actions.install.install import abandon  # noqa: PLC0415 - ADR 80
 
     abandon(Libvirt(here.runner, here.uri), Path(_folder(here, mount, vm)), here.node)
@@ -44,16 +44,16 @@ def end_installer(here: NodeContext, mount: str, vm: str) -> None:
 
 @acts
 def make_way(here: NodeContext, vm: str) -> Plan:
-    """End the backup or proof of a VM that is about to migrate."""
+    """Cancel the backup or backup test of a VM that is about to migrate."""
     lock.make_way(here.cluster.folder_of(here.vm(vm)), "a migration")
     return Plan()
 
 
 @acts
 def vacate(here: NodeContext, reason: str, force: bool = False) -> Plan:
-    """End the tasks of this node, and wait for its other jobs on VMs; raise TimedOut if not.
+    """Cancel the VM tasks on this node, and wait for its other VM jobs to end, or raise TimedOut.
 
-    Without ``force``, raise Refused for a task that does not give way.
+    Without ``force``, raises Refused for a task that must not be cancelled automatically.
     """
     domains = Libvirt(here.runner, here.uri).domains()
     running = [vm.name for vm in here.cluster.vms if (it := domains.get(vm.name)) and it.active]
