@@ -1,4 +1,4 @@
-"""Restoring a backup, or one object of it."""
+"""The job that restores a configuration backup, or one object from it."""
 
 from __future__ import annotations
 
@@ -34,25 +34,25 @@ def apply(
     store = backups.store_of(master)
     name = store.find(date)
     saved = backup.select(store.load(name), only)
-    work = partial(_work, keys=store.keys, name=name, saved=saved, only=only)
+    work = partial(_plan, keys=store.keys, name=name, saved=saved, only=only)
     return run(master, "a restore", work, allow=allow, confirm=confirm, test=test, needs=BASIC)
 
 
-def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> Work:
+def _plan(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> Work:
     job.leave_out([node.name for node in job.snapshot.nodes if not node.answered])
-    shares, notes = _shares(job, saved, backups.collect(job.master, keys)[0], only)
+    shares, notes = _objects_by_node(job, saved, backups.collect(job.master, keys)[0], only)
     part = only.removeprefix("cib/") if only.startswith("cib/") else ""
 
     def sealed(node: str) -> str:
         order = {"only": part, "objects": shares[node]}
         return keys.with_minion(job.master.opts, job.nodes.minions[node]).seal_order(order)
 
-    def restore(node: str) -> Plan:
+    def _perform(node: str) -> Plan:
         job.announce(plans[node])
         return job.ask(node, on_node.restore, sealed(node), plans[node].digest)
 
     nodes = [node.name for node in job.cluster.nodes if node.name in shares]
-    plans = _plans(job, {node: sealed(node) for node in nodes})
+    plans = _node_plans(job, {node: sealed(node) for node in nodes})
     if not any(plans.values()):
         of_nodes = Plan.joined(plans.values()).notes
         return Work(notes=[*of_nodes, *notes, f"nothing to restore from {name}"])
@@ -61,7 +61,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     command = ("restore", name, f"only={only}") if only else ("restore", name)
     return Work(
         [
-            JobStep(plan, partial(restore, node), f"{node}: restoring {', '.join(shares[node])}")
+            JobStep(plan, partial(_perform, node), f"{node}: restoring {', '.join(shares[node])}")
             for node, plan in plans.items()
         ],
         confirm=cluster,
@@ -75,7 +75,7 @@ def _work(job: Job, keys: Keys, name: str, saved: backup.Objects, only: str) -> 
     )
 
 
-def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
+def _node_plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
     plans, reasons = {}, []
     for node, text in sealed.items():
         try:
@@ -86,10 +86,10 @@ def _plans(job: Job, sealed: dict[str, str]) -> dict[str, Plan]:
     return plans
 
 
-def _shares(
+def _objects_by_node(
     job: Job, saved: backup.Objects, current: backup.Objects, only: str
 ) -> tuple[dict[str, dict[str, str]], list[str]]:
-    """Return the objects that differ, by the node that writes them; and notes on those left out."""
+    """Group the changed objects by the node that restores them; add notes on skipped ones."""
     shares: dict[str, dict[str, str]] = {}
     notes = []
     for name, text in saved.items():
@@ -98,7 +98,7 @@ def _shares(
             continue
         is_unasked = kind == "lvm" and not only
         unasked = f"to bring back removed volumes, add only={name}" if is_unasked else ""
-        if why := backup.BY_HAND.get(kind) or unasked or _left_out(job, name, text):
+        if why := backup.BY_HAND.get(kind) or unasked or _reason_to_skip(job, name, text):
             notes.append(f"{name} differs, and is not restored: {why}")
             continue
         if kind not in backup.OF_NODE:
@@ -107,7 +107,7 @@ def _shares(
     return shares, notes
 
 
-def _left_out(job: Job, name: str, text: str) -> str:
+def _reason_to_skip(job: Job, name: str, text: str) -> str:
     kind, _, node = name.partition("/")
     if kind not in backup.OF_NODE:
         can = any(other.runs_pacemaker and other.is_quorate for other in job.snapshot.nodes)

@@ -40,7 +40,7 @@ ABSENT = "stopped-without.json"
 
 @immutable
 class Absent:
-    """The ``hosts`` that were dead at the cluster's stop, which a stopped cluster cannot tell."""
+    """The ``hosts`` that were dead when the cluster stopped; saved for the next start."""
 
     hosts: tuple[str, ...] = ()
 
@@ -50,7 +50,7 @@ def stop(
 ) -> dict[str, Any]:
     """Shut down all VMs and the cluster services of all nodes; see ``salt-run kvmha.stop``."""
     master.run.skips_fenced = True  # power may be running out
-    work = beside_sick_vms("stop", _stop, test=test)
+    work = beside_sick_vms("stop", _plan_stop, test=test)
     needs = sickness.NEEDS | {Aspect.WATCHDOG}
     return run(master, "its stop", work, allow=allow, confirm=confirm, test=test, needs=needs)
 
@@ -59,28 +59,33 @@ def start(
     master: Master, *, allow: AllowanceLike = "", confirm: str = "", test: bool = False
 ) -> dict[str, Any]:
     """Start the cluster services of all nodes, then all VMs; see ``salt-run kvmha.start``."""
-    work = beside_sick_vms("start", _start, test=test)
+    work = beside_sick_vms("start", _plan_start, test=test)
     needs = sickness.NEEDS | guests.NEEDS
     return run(master, "its start", work, allow=allow, confirm=confirm, test=test, needs=needs)
 
 
-def _stop(job: Job) -> Work:
+def _check_stop(job: Job, names: list[str]) -> None:
+    """Raise Refused if stopping the cluster services would reset one of the hosts ``names``."""
+    refuse(resets(job.snapshot, names))
+
+
+def _plan_stop(job: Job) -> Work:
     name, nodes = job.cluster.cluster.name, job.snapshot.nodes
-    absent = _leave_out_dead(job)
+    absent = _check_hosts(job)
     again = f"to start the cluster: salt-run kvmha.start confirm={name}"
     names = [node.name for node in nodes if not is_held(job, node.name) and node.name not in absent]
     if not names:
         return Work(notes=["the cluster is already stopped", again])
-    refuse(resets(job.snapshot, names))
+    _check_stop(job, names)
 
     def closing() -> list[str]:
-        job.look(BASIC)  # for power cuts
+        job.look(BASIC)  # to learn which guests were forced off
         return [*_skipped(absent), "the hosts may be switched off", again]
 
     is_active = any(any(crm.resources.values()) for crm in job.snapshot.each(Crm).values())
     return Work(
         [
-            JobStep(Plan(), lambda: _record(job, absent)),
+            JobStep(Plan(), lambda: _save_absent(job, absent)),
             *([stop_resources(job)] if is_active else []),
             stop_services(job, names),
         ],
@@ -92,15 +97,15 @@ def _stop(job: Job) -> Work:
     )
 
 
-def _start(job: Job) -> Work:
-    absent = _leave_out_dead(job)
+def _plan_start(job: Job) -> Work:
+    absent = _check_hosts(job)
     services = start_services(job)
     is_stopped = any(it.options.get("stop_all_resources") for it in job.snapshot.each(Crm).values())
     if not services.plan and not is_stopped:
         return Work(notes=["the cluster is already running"])
-    steps = [replace(services, gate=""), _fence(job, absent)] if absent else [services]
+    steps = [replace(services, gate=""), _fencing_step(job, absent)] if absent else [services]
     return Work(
-        [*steps, JobStep(Plan(), lambda: _record(job, ())), start_resources(job, gate="vms")],
+        [*steps, JobStep(Plan(), lambda: _save_absent(job, ())), start_resources(job, gate="vms")],
         confirm=job.cluster.cluster.name,
         effect="starts the cluster and all VMs",
         closing=lambda: guests.summary(job.cluster, job.snapshot, job.snapshot),
@@ -113,15 +118,15 @@ def _skipped(absent: Collection[str]) -> list[str]:
     ]
 
 
-def _record(job: Job, absent: Collection[str]) -> None:
+def _save_absent(job: Job, absent: Collection[str]) -> None:
     if absent:
         job.master.keep(job.cluster, ABSENT, Absent(tuple(absent)))
     else:
         files.remove(job.master.folder_of(job.cluster) / ABSENT)
 
 
-def _fence(job: Job, absent: Collection[str]) -> JobStep:
-    """Return the step that lets the new cluster fence the ``absent`` hosts, and waits for that."""
+def _fencing_step(job: Job, absent: Collection[str]) -> JobStep:
+    """Return the step that waits for the started cluster to fence the ``absent`` hosts."""
 
     def missing() -> str:
         snapshot = job.look(job.needs)
@@ -136,23 +141,23 @@ def _fence(job: Job, absent: Collection[str]) -> JobStep:
             if not (is_down(snapshot, name) or snapshot.is_member(name))
         )
 
-    def act() -> None:
+    def _perform() -> None:
         job.master.wait(
             missing, timeout=job.cluster.deadlines.resources.total_seconds(), interval=5
         )
 
     names = ", ".join(absent)
     change = Change(Action.RUN, "cluster:absent", None, f"fence {names}, which is still down")
-    return JobStep(Plan((change,)), act, f"waiting for the fencing of {names}", gate="quorate")
+    return JobStep(Plan((change,)), _perform, f"waiting for the fencing of {names}", gate="quorate")
 
 
 def stop_resources(job: Job) -> JobStep:
-    """Return the step that cancels all tasks, and stops all resources."""
+    """Return the step that cancels the VMs' background tasks, and stops all resources."""
     todo = job.ask(job.leader(), plan_stop_all, stopped=True)
     busy = [node.name for node in job.snapshot.nodes if busy_vms(job, node.name)]
     ended = (line for node in busy for line in busy_vms(job, node))
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         with suppress(KvmhaError):  # power may be running out, and the unmount kills the rest
             job.ask_each(busy, vacate, "for the stop of the cluster", force=True)
         job.announce(todo)
@@ -160,19 +165,19 @@ def stop_resources(job: Job) -> JobStep:
         return Plan(done.changes, placement=done.placement)
 
     shown = replace(todo, impact=(*ended, *todo.impact))
-    return JobStep(shown, act, "shutting down the VMs, and unmounting the shared storage")
+    return JobStep(shown, _perform, "shutting down the VMs, and unmounting the shared storage")
 
 
 def stop_services(job: Job, nodes: Collection[str]) -> JobStep:
     """Return the step that stops and masks the cluster services of the idle ``nodes``."""
 
-    def act() -> None:
+    def _perform() -> None:
         job.ask_each(nodes, maintenance_node.stop_pacemaker)
         job.ask_each(nodes, maintenance_node.hold)
 
     text = f"stop and mask Pacemaker and corosync on {', '.join(nodes)}"
     change = Change(Action.RUN, "cluster:stop", None, text, Disruption.CLUSTER_STOP)
-    return JobStep(Plan((change,)), act, "stopping the cluster services")
+    return JobStep(Plan((change,)), _perform, "stopping the cluster services")
 
 
 def start_services(job: Job) -> JobStep:
@@ -182,19 +187,19 @@ def start_services(job: Job) -> JobStep:
     if not names:
         return JobStep.wait_for("quorate")
 
-    def act() -> None:
+    def _perform() -> None:
         delay = any(needs_start_delay(job.snapshot, name) for name in names)
         job.ask_each(names, maintenance_node.start, delay=delay)
 
     text = f"start the cluster services on {', '.join(names)}"
     change = Change(Action.RUN, "cluster:services", None, text)
-    return JobStep(Plan((change,)), act, "starting the cluster services", gate="quorate")
+    return JobStep(Plan((change,)), _perform, "starting the cluster services", gate="quorate")
 
 
 def start_resources(job: Job, gate: str = "") -> JobStep:
     """Return the step that lets all resources start, and waits until Pacemaker is idle."""
 
-    def act() -> Plan:
+    def _perform() -> Plan:
         leader = job.leader()
         todo = job.ask(leader, plan_stop_all, stopped=False)
         job.announce(todo)
@@ -202,16 +207,22 @@ def start_resources(job: Job, gate: str = "") -> JobStep:
         return Plan((change,), placement=done.placement)
 
     change = Change(Action.RUN, "cluster:start", None, "start storage and VMs")
-    return JobStep(Plan((change,)), act, "mounting the shared storage, and starting the VMs", gate)
+    return JobStep(
+        Plan((change,)), _perform, "mounting the shared storage, and starting the VMs", gate
+    )
 
 
 def is_changing(job: Job) -> bool:
-    """Tell whether a deployment has begun to stop the cluster, and not started it again."""
+    """Return True if a deployment has begun to stop the cluster, and not yet restarted it."""
     return (job.master.folder_of(job.cluster) / CHANGING).exists()
 
 
-def _leave_out_dead(job: Job) -> list[str]:
-    """Return the dead hosts; raise Refused if another is missing, which the start would fence."""
+def _check_hosts(job: Job) -> list[str]:
+    """Exclude the dead hosts from the job, and return their names.
+
+    Raises Refused if another host is in maintenance or does not respond, since the start would
+    fence it, or if a deployment's stop is unfinished.
+    """
     recorded = job.master.cached(job.cluster, ABSENT, Absent) or Absent()
     down = {*dead(job.snapshot), *recorded.hosts}
     absent = [it for it in job.away() if it in down and not job.snapshot.node(it).answered]

@@ -27,9 +27,9 @@ from kvmha.stack.vm_backup.on_node import Entry, Listing
 def apply(
     master: Master, vms: Sequence[str], *, full: bool = False, test: bool = False
 ) -> dict[str, Any]:
-    """Back up ``vms``, and return what was done, as a plan; see ``salt-run kvmha.backup_vm``."""
+    """Back up ``vms``, and return the result as a plan; see ``salt-run kvmha.backup_vm``."""
     vms_named(master.cluster(None)[1], vms)
-    work = partial(_work, vms=vms, full=full)
+    work = partial(_plan_backup, vms=vms, full=full)
     focus = Focus(tuple(vms)).asking(node.plan, tuple(vms), full, None)
     return run(
         master,
@@ -42,13 +42,13 @@ def apply(
     )
 
 
-def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
+def _plan_backup(job: Job, vms: Sequence[str], full: bool) -> Work:
     hosts = {vm: job.node_for(vm) for vm in vms}
     nodes = sorted(set(hosts.values()))
     shares = hosts if len(nodes) > 1 else None
     todo = Plan.joined(job.ask_each(nodes, node.plan, tuple(vms), full, shares).values())
 
-    def back_up() -> Plan:
+    def _perform() -> Plan:
         answers = job.ask_each(nodes, node.back_up, hosts, full)
         outcomes = {vm: outcome for answer in answers.values() for vm, outcome in answer.items()}
         changes = (
@@ -62,7 +62,7 @@ def _work(job: Job, vms: Sequence[str], full: bool) -> Work:
             raise KvmhaError("\n".join([*(change.text() for change in done.changes), *errors]))
         return done
 
-    return Work([JobStep(todo, back_up, f"backing up {', '.join(vms)}")])
+    return Work([JobStep(todo, _perform, f"backing up {', '.join(vms)}")])
 
 
 def delete(
@@ -78,7 +78,7 @@ def delete(
     if not names:
         raise KvmhaError("no backup was named", hint=f"salt-run kvmha.vm_backups {vm} lists them")
 
-    def work(job: Job) -> Work:
+    def _plan_deletion(job: Job) -> Work:
         host, request = job.leader(), (vm, tuple(names), cluster)
         todo = job.ask(host, node.plan_deletion, *request)
         step = JobStep(todo, lambda: job.task(host, node.delete, *request, todo.digest))
@@ -88,7 +88,7 @@ def delete(
     return run(
         master,
         f"the deletion of backups of {vm}",
-        work,
+        _plan_deletion,
         confirm=confirm,
         test=test,
         needs=BASIC,
@@ -97,7 +97,10 @@ def delete(
 
 
 def listing(master: Master, names: Sequence[str], cluster: str = "") -> dict[str, Any]:
-    """Return the fields of a ``Listing``, and the ``time``. It needs one node, and no quorum."""
+    """Return the backups of the VMs ``names``: the fields of a ``Listing``, and the ``time``.
+
+    This needs only one node, and no quorum.
+    """
     vms = selected(master, names, ("tag:", "tier:", "host:"))  # the node resolves patterns
     nodes = Nodes.of(master, *master.cluster(None))
 
@@ -114,7 +117,7 @@ def listing(master: Master, names: Sequence[str], cluster: str = "") -> dict[str
 
 
 def text(answer: Mapping[str, Any]) -> str:
-    """Return what ``listing`` has returned as a table."""
+    """Format the result of ``listing`` as a table of backups."""
     found = serialize.from_dict(Listing, answer)
     rows = [_row(entry, answer["time"]) for entry in found.backups]
     head = ("VM", "backup", "age", "kind", "size", "")
