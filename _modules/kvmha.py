@@ -22,7 +22,7 @@ from kvmha.observing.readers.on_node import observe
 from kvmha.operations.steps.layout import node_layout
 from kvmha.stack import handlers
 from kvmha.stack.host import platforms
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.node_calls import Minion, NodeContext
 from kvmha.stack.pillar import load_own
 
@@ -101,7 +101,10 @@ def members_missing(spec: dict[str, Any] | None = None) -> list[str]:
     cluster = load_own(__pillar__, spec)
     name = cluster.name_of_minion(__opts__["id"])
     observed = observe(
-        NodeContext(Runner(), housed(cluster), name, minion=Minion(salt=__salt__)), BASIC
+        NodeContext(
+            Runner(), with_current_filesystems(cluster), name, minion=Minion(salt=__salt__)
+        ),
+        BASIC,
     )
     crm = known(observed.crm)
     if crm and crm.resources:

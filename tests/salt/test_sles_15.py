@@ -29,7 +29,7 @@ def host(tmp_path, monkeypatch, modules, example, changed):
         (tmp_path / name).symlink_to(ROOT / "tests" / "support" / "standin_corosync_2.sh")
     monkeypatch.setattr(runner, "_SBIN", f"{tmp_path}:{runner._SBIN}")
     monkeypatch.setattr(corosync, "CONF", tmp_path / "corosync.conf")
-    monkeypatch.setattr(kernel, "speaks_sctp", lambda: True)
+    monkeypatch.setattr(kernel, "supports_sctp", lambda: True)
 
     def node(changes):
         pillar = {"kvmha": changed(example("three_node"), changes)}

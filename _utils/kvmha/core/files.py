@@ -109,7 +109,7 @@ def trusted(path: str | Path) -> BinaryIO:
     return os.fdopen(handle, "rb")
 
 
-def is_open(path: str | Path) -> bool:
+def is_readable_by_others(path: str | Path) -> bool:
     """Return True if group or others may read the file ``path``; False if it does not exist."""
     try:
         with reading(path) as stream:
@@ -231,7 +231,7 @@ def make_private(path: str | Path) -> None:
         os.fchmod(stream.fileno(), 0o600)
 
 
-def give(path: str | Path, owner: str) -> None:
+def chown(path: str | Path, owner: str) -> None:
     """Change the owner of the file or folder ``path`` to the user ``owner``."""
     with _changing(path) as (folder, name):
         handle = os.open(name, os.O_RDONLY | _FILE, dir_fd=folder)

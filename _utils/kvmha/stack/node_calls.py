@@ -26,7 +26,7 @@ from kvmha.core.unknown import Unknown
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import known
 from kvmha.model.vms import Vm
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import PillarDiffers, digest, own_document, secrets_of
 
@@ -102,7 +102,9 @@ class Minion:
         Pillar data from a caller is not accepted, since it could name any file.
         """
         is_validated = self.only_looks and bool(self.digest)  # by the master
-        cluster = housed(load_own(self.pillar, self.document, rules=not is_validated))
+        cluster = with_current_filesystems(
+            load_own(self.pillar, self.document, rules=not is_validated)
+        )
         node = cluster.name_of_minion(self.opts["id"])
         return NodeContext(self.runner, cluster, node, self.tell, minion=self)
 

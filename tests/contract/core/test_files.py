@@ -112,7 +112,7 @@ def test_nobody_has_another_file_read_in_the_place_of_his(foreign, private):
         with pytest.raises(UnsafePath):
             files.copy(foreign / name, private.parent / "copy", mode=0o644)
         with pytest.raises(UnsafePath):
-            files.is_open(foreign / name)
+            files.is_readable_by_others(foreign / name)
     assert not (private.parent / "copy").exists()
     (foreign / "his").write_text("his own")
     os.chown(foreign / "his", NOBODY, NOBODY)

@@ -47,7 +47,7 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
         "open_volumes": _open_volumes(spec),
         "addresses": [address for address in links if host.has_address(address)],
         **(watchdog.facts(sbd) if sbd else {}),
-        **({"sctp": kernel.speaks_sctp(), "locks_over": locks_over()} if over_links else {}),
+        **({"sctp": kernel.supports_sctp(), "locks_over": locks_over()} if over_links else {}),
     }
 
 

@@ -19,7 +19,7 @@ from kvmha.operations.plans.cluster_plan import Line
 from kvmha.operations.plans.decisions import decisions
 from kvmha.operations.vm.relocation import on_node as relocation
 from kvmha.operations.vm.relocation import plan as relocation_plan
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.node_calls import NodeContext, lasts
 from kvmha.stack.pillar import allowance
 from kvmha.stack.vms.actions import running_disks
@@ -87,7 +87,7 @@ def copy(here: NodeContext, vm: str, allow: Mapping[str, str]) -> Plan:
         moved = relocation.move(
             here, vm, Allowance(Disruption.RELOAD) | Allowance.from_pillar(allow)
         )
-        here = replace(here, cluster=housed(here.cluster))
+        here = replace(here, cluster=with_current_filesystems(here.cluster))
     elif vm not in blocks.listed():
         raise KvmhaError(f"{vm} has stopped or moved before its disks were copied", hint=DEPLOY)
     copied = running_disks.copy(

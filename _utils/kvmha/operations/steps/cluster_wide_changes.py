@@ -123,7 +123,7 @@ def _of_sbd(spec: ClusterSpec) -> Iterator[Change]:
 def _of_dlm(spec: ClusterSpec) -> Iterator[Change]:
     wanted, spoken = spec.storage.dlm_protocol, lockspaces.locks_over()
     if spoken and wanted not in ("auto", spoken):
-        if wanted == "sctp" and not kernel.speaks_sctp():
+        if wanted == "sctp" and not kernel.supports_sctp():
             raise Refused(
                 "its kernel does not support SCTP",
                 hint="run `modprobe sctp` on that host to see why",

@@ -31,7 +31,7 @@ from kvmha.stack.disks.owners import given_up
 from kvmha.stack.fencing import sbd, setup
 from kvmha.stack.handlers import StepContext
 from kvmha.stack.host.desired_packages import unavailable
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.host.host import unwritable
 from kvmha.stack.host.kernel import dlm_tcp_takes_links
 from kvmha.stack.host.platforms import Platform
@@ -80,7 +80,7 @@ def report(
     with query_cache():
         document = own_document(pillar, spec)
         document = with_locking(document, locking) if locking else document
-        cluster = housed(load_own(pillar, document))
+        cluster = with_current_filesystems(load_own(pillar, document))
         name = cluster.name_of_minion(minion.opts["id"])
         here = NodeContext(minion.runner, cluster, name, minion=minion)
         return cluster, _report(here, document, only)

@@ -68,5 +68,5 @@ def keep(path: Path, data: bytes, *, mode: int, owner: str = "") -> None:
     for folder in (path.parent.parent, path.parent):
         files.make_folder(folder, mode=0o700, owner=owner)
         if owner:
-            files.give(folder, owner)
+            files.chown(folder, owner)
     files.write(path, data, mode=mode, owner=owner)

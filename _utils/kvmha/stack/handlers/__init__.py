@@ -17,7 +17,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import PLANNED, own_document, with_passwords
@@ -90,7 +90,7 @@ class StepContext:
     def for_libvirt(self) -> ClusterSpec:
         """The cluster with libvirt's passwords filled in, and each VM on its present filesystem."""
         pillar = self.minion.pillar
-        return housed(load_own(pillar, with_passwords(self.document, pillar)))
+        return with_current_filesystems(load_own(pillar, with_passwords(self.document, pillar)))
 
     @property
     def node(self) -> str:

@@ -9,7 +9,7 @@ from kvmha.core.memo import cached_query
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.host import kernel, platforms
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pacemaker.agents import Catalogue
 from kvmha.stack.pacemaker.cib import masking
 from kvmha.stack.pacemaker.cib.document import DesiredCib
@@ -27,8 +27,12 @@ def of_cluster(pillar: _Data, grains: _Data, cluster: ClusterSpec, part: str) ->
     agent = platforms.for_grains(grains).fencing_agent
     secrets, types = masking.values(secrets_of(pillar)), agent_types(cluster.agents)
     several = cluster.storage.uses_dlm and len(cluster.nodes[0].links) > 1
-    sctp = several and kernel.speaks_sctp()
-    cluster = on_this_host(housed(cluster)) if part == "vms" else housed(cluster)
+    sctp = several and kernel.supports_sctp()
+    cluster = (
+        on_this_host(with_current_filesystems(cluster))
+        if part == "vms"
+        else with_current_filesystems(cluster)
+    )
     return desired.build(cluster, agent, part, secrets, types, sctp=sctp)
 
 

@@ -16,7 +16,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.model.vms import Vm
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import DesiredCib, parse
 from kvmha.stack.resources import apply as resources
@@ -66,7 +66,7 @@ def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
 
 def refuse_disturbing_tasks(spec: ClusterSpec, plan: Plan) -> None:
     """Raise Refused if ``plan`` disturbs a VM that is locked by a task, such as a backup."""
-    folders = {vm.name: spec.folder_of(vm) for vm in housed(spec).vms}
+    folders = {vm.name: spec.folder_of(vm) for vm in with_current_filesystems(spec).vms}
     if any(map(_could_undo_a_move, plan.changes)):
         for vm, folder in folders.items():
             if begun(folder) and is_blocking(job := lock.holder(folder)):

@@ -24,7 +24,7 @@ _CHECK_SECONDS = 2.0
 
 
 @cached_query
-def housed(spec: ClusterSpec) -> ClusterSpec:
+def with_current_filesystems(spec: ClusterSpec) -> ClusterSpec:
     """Return ``spec`` with each VM's filesystem set to the one that the CIB currently uses.
 
     ``moving_vms`` of the result has the pillar's entries of the VMs that still have to move.
@@ -55,7 +55,7 @@ def housed(spec: ClusterSpec) -> ClusterSpec:
 def under_way(spec: ClusterSpec) -> ClusterSpec:
     """Return ``spec`` with the disks of its ``moving_vms`` already on their target filesystems.
 
-    ``spec`` comes from ``housed``. The disks move first; a VM's directory follows later.
+    ``spec`` comes from ``with_current_filesystems``. The disks move before a VM's directory.
     """
     ahead = {vm.name: _with_disks_on_target(spec, vm).disks for vm in spec.moving_vms}
     vms = (replace(vm, disks=ahead[vm.name]) if vm.name in ahead else vm for vm in spec.vms)

@@ -48,7 +48,7 @@ def apply(
 
 def _install(names: list[str], family: str, pkg_install: Callable[..., object]) -> None:
     if family == "Debian":
-        packages.mend_dpkg(Runner())
+        packages.repair_dpkg(Runner())
         with packages.nothing_starts():
             pkg_install(pkgs=names, install_recommends=False, refresh=True)
     elif family == "Suse":

@@ -97,7 +97,7 @@ def _dlm_runs_over_tcp_links(root: Path) -> bool:
     return has_links and words(cluster / "protocol") == ["0"] and any(root.glob("sys/kernel/dlm/*"))
 
 
-def speaks_sctp() -> bool:
+def supports_sctp() -> bool:
     """Tell whether a socket of SCTP can be had; that loads its module where nothing forbids it.
 
     RHEL has the module in a package of its own, and forbids it; so do guides to hardening.

@@ -98,7 +98,7 @@ def in_time(limit: timedelta, work: Callable[[], T]) -> T:
     return future.result()
 
 
-def mend_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> None:
+def repair_dpkg(runner: Runner, folder: str = DPKG, *, timeout: float = 600.0) -> None:
     """Finish an interrupted dpkg run, after waiting up to ``timeout`` seconds for dpkg's lock."""
     eventually(lambda: _locked(folder), timeout=timeout)
     runner.run(

@@ -15,7 +15,7 @@ from kvmha.model.reader import normalized, read_cluster
 from kvmha.model.schema.form_yaml import merge
 from kvmha.stack.host import runtime, services
 from kvmha.stack.host.desired_timer import Settings, Timer
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 
 S = TypeVar("S", bound=Settings)
 
@@ -68,4 +68,4 @@ def saved(kind: type[S], config: Path, state: str) -> tuple[ClusterSpec, S]:
     if settings is None:
         raise KvmhaError(f"{config} does not exist", hint=f"apply the state {state}")
     # It was valid when it was saved.
-    return housed(normalized(read_cluster(merge(settings.spec))[0])), settings
+    return with_current_filesystems(normalized(read_cluster(merge(settings.spec))[0])), settings

@@ -30,5 +30,5 @@ def refuse_tcp(spec: ClusterSpec) -> None:
         return
     if lockspaces.locks_over() == "tcp":
         raise Refused(f"storage.dlm_protocol: {USES_TCP[0]}", hint=USES_TCP[1])
-    if not kernel.speaks_sctp():
+    if not kernel.supports_sctp():
         raise Refused(NO_SCTP[0], hint=NO_SCTP[1])

@@ -17,7 +17,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.problems.backups import of_vm
 from kvmha.stack.host import host, timer
 from kvmha.stack.host.desired_timer import Settings
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.notifications import outbox
 from kvmha.stack.notifications.condition import Condition
 from kvmha.stack.notifications.events import BACKUP_FAILED, FREEZE_FAILED, listed
@@ -79,7 +79,7 @@ def _spec(config: Path, _written: float) -> ClusterSpec:
 
 def _conditions(root: Path, node: str) -> list[Condition] | None:
     since = backup_state.scheduled_since(root)
-    spec = housed(_spec(files.below(root, TIMER.config), since))
+    spec = with_current_filesystems(_spec(files.below(root, TIMER.config), since))
     histories = backup_state.histories(spec)
     mounts = {
         vm.name: it.mount for vm in spec.vms if (it := spec.filesystem_of(vm)) and it.is_shared

@@ -94,7 +94,7 @@ class Site:
 
     @property
     def here(self) -> NodeContext:
-        spec = homes.housed(load(copy.deepcopy(self.pillar)))
+        spec = homes.with_current_filesystems(load(copy.deepcopy(self.pillar)))
         return NodeContext(self.runner, spec, NODE, uri=self.runner.uri)
 
     @property

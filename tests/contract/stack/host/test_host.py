@@ -96,7 +96,7 @@ def test_package_manager_at_work_is_waited_for_and_named(tmp_path):
     with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
         assert other.stdout.readline() == b"held\n"
         with pytest.raises(TimedOut, match=rf"python.* \(process {other.pid}\) holds the package"):
-            packages.mend_dpkg(Runner(), str(tmp_path), timeout=0)
+            packages.repair_dpkg(Runner(), str(tmp_path), timeout=0)
         other.communicate(b"\n")
 
 

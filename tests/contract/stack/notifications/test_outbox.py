@@ -244,7 +244,7 @@ def test_the_setup_converges_hides_its_secrets_and_forgets_them(deploy, tmp_path
     assert notifications_notifications.plan(node, settings, tmp_path).changes[-1].new == "start"
     notifications_notifications.apply(node, settings, tmp_path)
     assert not notifications_notifications.plan(node, settings, tmp_path)
-    assert not files.is_open(files.below(tmp_path, desired.SETTINGS))
+    assert not files.is_readable_by_others(files.below(tmp_path, desired.SETTINGS))
     others = (replace(settings, secrets={**settings.secrets, "secret:smtp": it}) for it in "ab")
     one, other = (notifications_notifications.plan(node, it, tmp_path) for it in others)
     assert one and one.to_dict() == other.to_dict()

@@ -69,7 +69,7 @@ def test_a_highstate_refuses_the_same(
     monkeypatch.setattr(corosync, "plan_conf", lambda *_, **__: link)
     monkeypatch.setattr(corosync, "fitted", lambda _, spec, __: spec)
     monkeypatch.setattr(lockspaces, "locks_over", lambda: running)
-    monkeypatch.setattr(kernel, "speaks_sctp", lambda: has_sctp)
+    monkeypatch.setattr(kernel, "supports_sctp", lambda: has_sctp)
     conf = Conf(StepContext(Minion(opts={"id": load(pillar).nodes[0].minion_id}), pillar))
     with pytest.raises(Refused, match=refusal) if refusal else nullcontext():
         assert conf.plan() == link

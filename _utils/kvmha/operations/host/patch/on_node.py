@@ -73,7 +73,7 @@ def update(here: NodeContext) -> Updated:
     refuse_in_service(here.runner, here.node)
     salt, limit, options = here.minion.salt, here.cluster.deadlines.packages, {}
     if here.minion.grains["os_family"] == "Debian":
-        packages.mend_dpkg(here.runner)
+        packages.repair_dpkg(here.runner)
         options["dist_upgrade"] = True  # a new kernel is a new package there
     with zypper.explaining_warnings():
         changed = packages.in_time(limit, lambda: salt["pkg.upgrade"](refresh=False, **options))

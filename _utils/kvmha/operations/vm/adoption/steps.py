@@ -22,7 +22,7 @@ from kvmha.operations.vm.adoption.originals import Originals
 from kvmha.operations.vm.adoption.transfer import Transfer
 from kvmha.stack.handlers.document_cib import of_one_vm
 from kvmha.stack.host import host
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.node_calls import NodeContext, lasts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import DesiredCib
@@ -46,7 +46,7 @@ def take(
     here: NodeContext, vm: str, item: dict[str, Any], steps: Sequence[str], *, live: bool
 ) -> list[str]:
     """Run the adoption ``steps`` for ``vm``; return notes. Only the disk copy can be cancelled."""
-    runner, cluster = here.runner, housed(load(_with_item(here, item)))
+    runner, cluster = here.runner, with_current_filesystems(load(_with_item(here, item)))
     entry = domain_desired.find(cluster, vm)
     folder, notes = cluster.folder_of(entry), []
     if not host.type_at(mount := folder.rpartition("/")[0]):

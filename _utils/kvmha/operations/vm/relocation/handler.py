@@ -7,7 +7,7 @@ from kvmha.core.plan import Disruption, Plan
 from kvmha.operations.vm.relocation import on_node as relocation
 from kvmha.operations.vm.relocation import plan as relocation_plan
 from kvmha.stack.handlers import Handler
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vms.actions import running_disks, seeds
 from kvmha.stack.vms.actions.firmware import firmware
@@ -22,7 +22,7 @@ class Disks(Handler):
     """
 
     def plan(self) -> Plan:
-        runner, cluster = self.here.runner, housed(self.here.cluster)
+        runner, cluster = self.here.runner, with_current_filesystems(self.here.cluster)
         copies, disks = not self.here.deployment, []
         if running_disks.any_runs(cluster):
             disks.append(running_disks.plan(Blocks(runner), cluster, copies=copies))
@@ -35,7 +35,11 @@ class Disks(Handler):
         todo.refuse_stale(expect)
         if not todo:
             return todo
-        runner, tell, cluster = here.runner, here.minion.tell, housed(here.cluster)
+        runner, tell, cluster = (
+            here.runner,
+            here.minion.tell,
+            with_current_filesystems(here.cluster),
+        )
         firmware.apply(runner, cluster)
         if running_disks.any_runs(cluster):
             blocks, copies = Blocks(runner), not here.deployment
@@ -48,5 +52,5 @@ class Disks(Handler):
             node = NodeContext(runner, cluster, here.node, tell)
             shown = Allowance(Disruption.RESOURCE_RESTART).limited_to([change])
             todo = todo.noted(*relocation.move(node, change.at.name, shown).notes)
-            firmware.apply(runner, housed(cluster))
+            firmware.apply(runner, with_current_filesystems(cluster))
         return todo

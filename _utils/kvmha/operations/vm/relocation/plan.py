@@ -76,7 +76,7 @@ def _plans(here: NodeContext) -> Iterator[Plan]:
 
 def machine_of(here: NodeContext, name: str) -> Machine:
     """Return the VM ``name`` where it is now, with its disks where they are to be."""
-    spec = homes.under_way(homes.housed(here.cluster))
+    spec = homes.under_way(homes.with_current_filesystems(here.cluster))
     return Machine(here.runner, spec, vm_named(spec, name), Guest(here.runner, here.uri, name))
 
 

@@ -22,7 +22,7 @@ from kvmha.model.volumes import path, volumes
 from kvmha.stack.disks import blockdev, disk_io
 from kvmha.stack.disks import owners as disk_owners
 from kvmha.stack.disks.format_written import RECORD, Written
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources import apply, removal
@@ -130,7 +130,7 @@ def _has_existed(runner: Runner, spec: ClusterSpec, desired: LogicalVolume) -> b
     root = cib.parse(pacemaker.query(runner) or cib.EMPTY)
     if root.xpath("configuration/resources//primitive[@id=$id]", id=identity(desired)):
         return True
-    cluster = housed(spec)
+    cluster = with_current_filesystems(spec)
     users = (vm for vm in cluster.vms if any(disk.volume == desired.name for disk in vm.disks))
     paths = (Path(cluster.folder_of(vm), RECORD) for vm in users)
     # The VM's own plan reports a damaged record.

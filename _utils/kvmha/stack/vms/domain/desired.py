@@ -49,16 +49,17 @@ class Observed:
     """The current state of a VM's files.
 
     ``mounted`` is the filesystem type at the mount point. If it is empty, nothing is mounted and
-    the other fields are unknown. ``xml`` is the text of the domain XML. ``is_open`` is True if
-    users other than root can read it, although it can hold passwords. ``images`` has each existing
-    disk file, by its ``file`` key. ``leftovers`` are paths that a killed run left. ``disks`` is the
-    state of the volumes, devices and seed. ``monitor`` is the text of the guest check script.
+    the other fields are unknown. ``xml`` is the text of the domain XML. ``is_readable_by_others``
+    is True if users other than root can read it, although it can hold passwords. ``images`` has
+    each existing disk file, by its ``file`` key. ``leftovers`` are paths that a killed run left.
+    ``disks`` is the state of the volumes, devices and seed. ``monitor`` is the text of the guest
+    check script.
     """
 
     mounted: str = ""
     folder: bool = False
     xml: str | None = None
-    is_open: bool = False
+    is_readable_by_others: bool = False
     images: Mapping[str, Image] = field(default_factory=dict)
     leftovers: tuple[str, ...] = ()
     disks: desired_disks.ObservedDisks = field(default_factory=desired_disks.ObservedDisks)
@@ -232,7 +233,7 @@ def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
     changes += desired_disks.changes(spec, vm, observed.disks, notes, files=bool(observed.images))
     advice: list[str] = []
     changes += _xml_changes(spec, vm, observed, advice)
-    if observed.is_open:
+    if observed.is_readable_by_others:
         modes = "readable by all", "readable by root"
         changes.append(Change(Action.UPDATE, f"domain:{vm.name}@mode", *modes))
     return Plan(tuple(changes), fingerprint(observed), tuple(notes), advice=tuple(advice))

@@ -23,7 +23,7 @@ _SETTING = "string(//primitive[@id=$id]/meta_attributes/nvpair[@name='allow-migr
 
 
 def on_this_host(spec: ClusterSpec) -> ClusterSpec:
-    """Return the ``housed`` cluster with its ``restarting_vms``.
+    """Return ``with_current_filesystems`` of the cluster, with its ``restarting_vms``.
 
     A VM whose XML cannot be read keeps the setting of its resource. A new one will get a label if
     it needs one, but its TPM is not decided yet.

@@ -97,7 +97,7 @@ def test_a_deployment_takes_the_disks_of_an_ova_as_they_are(node, archive, raw):
     entry, folder = node.run(archive), node.store / NAME
     assert node.lines[0] == "copying system.vmdk to disk0.qcow2"
     assert [disk["size"] for disk in entry["disks"]] == ["1MiB", "2097664B", "3MiB"]
-    assert not any(files.is_open(path) for path in folder.glob("*.qcow2"))
+    assert not any(files.is_readable_by_others(path) for path in folder.glob("*.qcow2"))
     before = state(folder)
 
     done = node.deploy(entry)

@@ -270,7 +270,7 @@ def _observe(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm) -> do
         mounted=kind,
         folder=Path(folder).is_dir(),
         xml=places.read_xml(xml_path(cluster, vm)),
-        is_open=files.is_open(xml_path(cluster, vm)),
+        is_readable_by_others=files.is_readable_by_others(xml_path(cluster, vm)),
         monitor=files.read(monitor_path(cluster, vm)) if vm.monitor else None,
         images={file: image for file, image in disk_images.items() if image is not None},
         leftovers=tuple(images.leftovers(folder, owner=minion.name, xml=f"{vm.name}.xml")),
@@ -340,7 +340,9 @@ def _write_vm(
     if inserts := by_hand.is_due(vm, observed):
         text = by_hand.with_installer(cluster, vm, text, minion.fetch)
     advice = by_hand.prepare(runner, cluster, vm, observed, text)
-    if (text != observed.xml or observed.is_open) and not _is_deferred(minion, vm, observed):
+    if (text != observed.xml or observed.is_readable_by_others) and not _is_deferred(
+        minion, vm, observed
+    ):
         files.write(xml_path(cluster, vm), text, mode=0o600)
     if inserts:
         vm_disks.note_install(cluster, vm, desired_disks.FINISHED)

@@ -16,7 +16,7 @@ from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
 from kvmha.stack.host import host
-from kvmha.stack.host.homes import housed
+from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib.document import LEASE_TIES, parse
 from kvmha.stack.resources import migration_time
@@ -121,7 +121,7 @@ def apply_host(runner: Runner, spec: ClusterSpec, node: str, service: str) -> No
 
 def _folders_of_guests(spec: ClusterSpec) -> list[str]:
     running = virtlockd.guest_names()
-    return [spec.folder_of(vm) for vm in housed(spec).vms if vm.name in running]
+    return [spec.folder_of(vm) for vm in with_current_filesystems(spec).vms if vm.name in running]
 
 
 def _add_constraints(runner: Runner, spec: ClusterSpec, *filesystems: Filesystem) -> None:
