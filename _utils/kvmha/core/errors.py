@@ -126,7 +126,7 @@ class Refused(KvmhaError):
 
 
 class UnsafePath(KvmhaError, OSError):
-    """A file that another user could have put there; it is not touched."""
+    """A file was not used, because another user could have planted it or redirected its path."""
 
     def __init__(self, path: object, why: str) -> None:
         hint = "replace it with a regular file or directory owned by root"

@@ -44,9 +44,9 @@ _MAX_LINKS = 40  # as the kernel: path_resolution(7)
 
 
 class LinkFree(PosixPath):
-    """A path in which no symbolic link is followed, nor in any path that is derived from it.
+    """A path in which symbolic links are never followed. Paths derived from it inherit that rule.
 
-    For a NAS, whose server can make any link look like root's.
+    Use it for files on a NAS: the server can make any link appear to belong to root.
     """
 
 
@@ -325,7 +325,10 @@ def _flags(handle: int) -> int:
 
 
 def _refuse_if_read_only(path: str | Path) -> None:
-    """Let a read-only call change only temporary files, run-time locks and caches."""
+    """Raise Refused if a Salt function that is declared read-only is about to change ``path``.
+
+    Temporary files, run-time locks and caches are exempt.
+    """
     if read_only.current():
         scratch = filter(None, (*_SCRATCH, tempfile.tempdir))
         if not any(map(Path(os.path.normpath(path)).is_relative_to, scratch)):
@@ -450,10 +453,10 @@ def _regular(name: str, folder: int) -> os.stat_result | None:
 
 
 def _copy_label(path: str, handle: int) -> None:
-    """Give the new file ``handle`` the SELinux label of ``path``.
+    """Copy the SELinux label of ``path`` to the new file that is open as descriptor ``handle``.
 
-    Errors are ignored: there may be no label, and while SELinux is off, only root can copy the old
-    labels that remain.
+    Errors are ignored, because two cases are normal. The file may have no label. Or SELinux is off
+    and the file still has an old label, which only root can copy.
     """
     with suppress(OSError):
         os.setxattr(handle, _LABEL, os.getxattr(path, _LABEL, follow_symlinks=False))

@@ -1,8 +1,9 @@
 """Two caches that ``functools`` lacks. Callers must not modify a cached result.
 
 ``cached_query`` is for functions that read from the host. It caches only inside a ``query_cache``
-block, which must change nothing, so the next plan and every change read again. ``derived`` is for
-pure functions of objects that cannot be hashed.
+block, and such a block must not change the host. Code that runs after the block, to plan again or
+to make a change, therefore reads fresh values. ``derived`` is for pure functions of objects that
+cannot be hashed.
 """
 
 from __future__ import annotations
@@ -51,9 +52,10 @@ def query_cache() -> Iterator[None]:
 
 
 def cached_query(function: Callable[P, R]) -> Callable[P, R]:
-    """Cache the results of ``function`` until ``query_cache`` ends, and not at all outside of it.
+    """Decorate ``function`` to cache its results, but only within a ``query_cache`` block.
 
-    Strings are compared by value, objects with a ``cache_key`` by that, and others by identity.
+    To find a cached result, string arguments are compared by value. An argument with the attribute
+    ``cache_key`` is compared by that attribute, and any other argument by identity.
     """
 
     @functools.wraps(function)
@@ -88,7 +90,10 @@ def derived(function: Callable[P, R]) -> Callable[P, R]:
 
 @contextmanager
 def seldom_collected() -> Iterator[None]:
-    """Collect garbage less often during a short block: each run scans all of Salt's objects."""
+    """Run the garbage collector less often during a short ``with`` block.
+
+    This saves time, because each collection scans all of Salt's objects.
+    """
     before = gc.get_threshold()[0]
     gc.set_threshold(_NEW_OBJECTS)
     try:

@@ -127,7 +127,8 @@ class Plan:
     def refuse_stale(self, expect: str | None) -> None:
         """Raise StalePlan if the digest ``expect`` is given, and this plan has a different one.
 
-        An empty plan is never stale: somebody else has made the changes.
+        An empty plan is always accepted. If changes were expected, somebody else has made them in
+        the meantime.
         """
         if expect and self and self.digest != expect:
             raise StalePlan(
@@ -215,8 +216,8 @@ class Plan:
 def at_next_start(vm: str, *, is_written: bool = False) -> str:
     """Return the note that changes to ``vm`` take effect at its next start.
 
-    Unless the changes are already applied (``is_written``), it advises a restart only after the
-    deployment.
+    The note includes the restart command. Pass ``is_written`` if the changes are already applied.
+    Otherwise the note advises the user to restart the VM only after the deployment.
     """
     when = "to restart it" if is_written else "after the deployment"
     text = f"restart pending: the changes to {vm} take effect at its next start"

@@ -1,9 +1,9 @@
-"""Escaping of untrusted text from nodes where it enters the master, and text formatting.
+"""Escapes untrusted text from the nodes as it reaches the master, and formats text for display.
 
 A node's text could attack the master or a reader: a control character moves the cursor or sets the
 title of a terminal, a bidirectional override disguises a line, and some characters make XML or YAML
-parsers reject a file. Such characters become visible escapes (``\\x1b``). The writers of HTML, XML
-and Prometheus add their own escaping.
+parsers reject a file. Such characters become visible escapes (``\x1b``). The code that writes HTML,
+XML or Prometheus metrics adds its own escaping.
 """
 
 from __future__ import annotations

@@ -69,12 +69,12 @@ class Runner:
         """Run ``argv`` in the C locale and return its Result.
 
         ``ok`` lists the accepted exit codes; None accepts any. Pass secrets in ``stdin``, never in
-        ``argv``. ``timeout`` is in seconds. The program inherits the file ``descriptors``.
-        ``prepare`` runs in the child between fork and exec; it must take no lock, because another
-        thread may have held that at the fork.
+        ``argv``. ``timeout`` is in seconds. ``descriptors`` lists the file descriptors that the
+        program inherits. ``prepare`` runs in the child between fork and exec. It must not take a
+        lock: a lock that another thread held at the fork is never released in the child.
 
-        Raises CommandFailed, with ``hint``, for any other exit code, a timeout, or a missing
-        program (exit code 127).
+        Raises CommandFailed, with ``hint``, for an exit code that is not accepted, a timeout, or a
+        missing program (exit code 127).
         """
         self.started += 1
         program_started()
@@ -214,9 +214,10 @@ def _next_chunks(selector: selectors.BaseSelector, seconds: float) -> dict[int, 
 
 
 def _traffic(pid: int) -> int:
-    """Return the bytes that a process and its descendants have read and written.
+    """Return the number of bytes that a process and its descendants have read and written.
 
-    Without the kernel's I/O accounting, CPU time is used: 1 % of a CPU counts as ``_IDLE_RATE``.
+    If the kernel has no I/O statistics for a process, the number is estimated from CPU time. Using
+    1 % of a CPU then counts as ``_IDLE_RATE`` bytes per second.
     """
     stats = {}
     for folder in _PROC.iterdir():

@@ -60,8 +60,8 @@ def _fields(value: Any) -> Any:
 def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
     """Build the dataclass ``cls`` from the output of ``to_dict``, ignoring unknown keys.
 
-    ``parsed`` are fields that the caller has already converted. Raises TypeError if a field without
-    a default is missing, or a value has the wrong type.
+    Keyword arguments supply fields that the caller has already converted. Raises TypeError if a
+    field without a default is missing, or a value has the wrong type.
     """
     if hasattr(cls, "has_own_form"):
         return typing.cast(T, typing.cast(Any, cls).from_dict(data))
@@ -117,7 +117,11 @@ def load(hint: Any, value: Any) -> Any:
 
 
 def _one_of(hints: tuple[Any, ...], value: Any) -> Any:
-    """Convert ``value`` to a union type: None, ``Unknown``, or else the first other member."""
+    """Convert ``value`` to one of the types in ``hints``, which are the members of a union.
+
+    None and a serialized ``Unknown`` are recognized if the union includes them. Any other value is
+    converted to the first of the remaining types.
+    """
     if value is None and types.NoneType in hints:
         return None
     if Unknown in hints and isinstance(value, Mapping) and value.keys() == {_UNKNOWN}:

@@ -204,8 +204,8 @@ def canonical(text: str | int | bool) -> str:
 def canonical_name(name: str) -> str:
     """Map a renamed Pacemaker option to the name that every release since 2.0 accepts.
 
-    Pacemaker 3.0.2 calls ``stonith-enabled`` ``fencing-enabled`` and reads both names;
-    Pacemaker 2 still reads the ``crmd-`` names of 1.1.
+    For example, Pacemaker 3.0.2 renamed ``stonith-enabled`` to ``fencing-enabled``, and reads both
+    names. Pacemaker 2 renamed the options of 1.1 that begin with ``crmd-``, and also reads both.
     """
     return RENAMED_OPTIONS.get(name, name)
 

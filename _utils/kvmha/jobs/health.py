@@ -42,11 +42,15 @@ def gate_facts(master: Master, name: str, spec: dict[str, Any] | None = None) ->
 def check_gate(
     master: Master, name: str, spec: dict[str, Any] | str | None = None, *, writing: bool = False
 ) -> dict[str, Any]:
-    """Query all nodes, and return the ``problems`` that fail the health check (gate) ``name``.
+    """Query all nodes, and evaluate the health check (gate) called ``name``.
 
-    ``is_final`` is True if the check cannot pass until somebody intervenes. With ``writing`` each
-    guest with a serial heartbeat must write between two snapshots, and for a thorough gate each
-    node writes a small file on every filesystem, which all then read. Changes nothing else.
+    In the result, ``problems`` lists the reasons why the check fails. ``is_final`` is True if the
+    check cannot pass until somebody intervenes.
+
+    ``writing`` adds two tests. Each guest with ``heartbeat: serial`` must produce serial output
+    between two snapshots of the cluster's state. If the gate is thorough (``Gate.is_thorough``),
+    each node also writes a small file on every cluster filesystem, and all nodes read these files.
+    Changes nothing else.
     """
     gate, (pillar, cluster) = gates.gate(name), master.cluster(spec)
     problems: list[Problem] = []
@@ -93,10 +97,10 @@ def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
 
 
 def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list[str]:
-    """Return notes for the report: this run's incidents, and past failures of resources.
+    """Return notes for the report: VMs forced off during this run, and past resource failures.
 
-    If the gate ``name`` is a validation, the notes also list lost SBD disks, pending restarts, and
-    guests that were not checked.
+    If the health check called ``name`` validates the deployment (``Gate.is_validation``), the notes
+    also list lost SBD disks, pending VM restarts, and guests that were not checked.
     """
     cluster = master.cluster(spec)[1]
     status = combined(cluster, latest(master, spec))
@@ -129,7 +133,11 @@ def observe(
     needed: Collection[str] = (),
     settle: int = 0,
 ) -> Snapshot:
-    """Return a new snapshot of ``nodes``, by default of all in service; see ``observe_cluster``."""
+    """Query the nodes, and store and return the new snapshot of the cluster's state.
+
+    ``nodes`` defaults to all nodes that take part in this run. ``needs`` selects the kinds of facts
+    to query. See ``observe_cluster`` for ``needed`` and ``settle``.
+    """
     names = master.in_service(cluster) if nodes is None else nodes
     snapshot = gather.observe_cluster(
         Nodes.of(master, pillar, cluster), needs, names=names, needed=needed, settle=settle
@@ -143,9 +151,10 @@ def observe(
 
 
 def keep_as_latest(master: Master, snapshot: Snapshot, *, is_unjudged: bool) -> None:
-    """Store ``snapshot`` as the latest of this run, and record its incidents.
+    """Store ``snapshot`` as the latest of this run, and record the VMs that were forced off.
 
-    ``is_unjudged`` means that no health check has used it yet, so a validation can start from it.
+    ``is_unjudged`` means that no health check has evaluated the snapshot yet. The validation of the
+    deployment can then use this snapshot instead of querying the nodes again.
     """
     run = master.run
     run.earlier, run.latest, run.is_unjudged = run.latest, snapshot, is_unjudged

@@ -33,12 +33,15 @@ R = TypeVar("R")
 
 @dataclass
 class Job:
-    """The context of one command that changes ``cluster``, with the latest ``snapshot`` of it.
+    """The context of one command that changes a cluster, with a snapshot of the cluster's state.
 
-    ``pillar`` is the digest of the pillar. ``needs`` are the kinds of facts (aspects) in the
-    snapshot, and ``node`` is the host that the command names. The runner sets ``allowed``, the
-    disruption shown in the preview, and ``command``, the command line. With a ``focus`` on some
-    VMs, the snapshot may lack the nodes that are unrelated to them.
+    * ``pillar``: the digest of the pillar.
+    * ``needs``: the kinds of facts (aspects) that the snapshot contains.
+    * ``node``: the host that the command names.
+    * ``allowed``: the permitted disruption, which the job runner limits to that of the preview.
+    * ``command``: the command line, which the job runner sets.
+    * ``focus``: the VMs that the command is about, if any. The snapshot may then lack the nodes
+      that are unrelated to these VMs.
     """
 
     master: Master
@@ -117,7 +120,11 @@ class Job:
         return Nodes.of(self.master, self.pillar, self.cluster)
 
     def _take_first_snapshot(self, focus: Focus, marked: Collection[str]) -> None:
-        """Query all nodes, but wait only for those that ``focus`` needs and the ``marked`` ones."""
+        """Query all nodes for the first snapshot, but wait only for those that matter to the job.
+
+        These are the nodes that the VMs in ``focus`` need, the node that the command names, and the
+        nodes in ``marked``. A node is marked if it has not yet responded to earlier work.
+        """
         nodes = self.nodes
 
         def snapshot(answers: Mapping[str, FirstLook | Unknown]) -> Snapshot:
@@ -144,7 +151,8 @@ class Job:
     def _await_earlier_run(self) -> None:
         """Wait until no node is still working for an earlier command.
 
-        A node counts as busy until it reports that it is idle, or is unreachable and not a member.
+        The wait for a node ends when the node reports that it is idle. It also ends when the node
+        is both unreachable and no longer a cluster member.
         """
         heard = [node for node in self.snapshot.nodes if node.answered and not node.failure]
         names = [it.name for it in heard if isinstance(it.minion, Unknown) or it.minion.busy]
@@ -178,7 +186,10 @@ class Job:
     def look(
         self, needs: Collection[Aspect] = USUAL, nodes: Collection[str] | None = None
     ) -> Snapshot:
-        """Take a new ``snapshot`` of ``nodes`` (default: all), with basic facts and ``needs``."""
+        """Query ``nodes`` (default: all), and store and return the new snapshot of their state.
+
+        The snapshot always has the basic facts. ``needs`` selects further kinds of facts.
+        """
         self.needs, self._first = BASIC.union(needs), {}
         self.snapshot = observe(
             self.master, self.cluster, self.pillar, self.needs, nodes=nodes, needed=[self.node]
@@ -186,7 +197,10 @@ class Job:
         return self.snapshot
 
     def hosts(self, vms: Collection[str]) -> list[str]:
-        """Return the nodes that run any of ``vms``, by libvirt, or by Pacemaker if that failed."""
+        """Return the nodes that run any of ``vms``, according to libvirt.
+
+        For a node whose libvirt could not be queried, Pacemaker's status is used instead.
+        """
         seen = self.snapshot
         managed = (host for vm in vms for host in seen.active_on(seen.resource_of(vm)))
         unheard = {
@@ -206,7 +220,10 @@ class Job:
         return self.snapshot.hosts(vm)
 
     def find_power_cuts(self, hosts: Collection[str]) -> None:
-        """Record which VMs ``hosts`` have forced off; skip hosts that have just reported it."""
+        """Query ``hosts`` for VMs that were forced off, and record these as incidents of this run.
+
+        A host is skipped if it has just reported such VMs, or did not respond to the last query.
+        """
         heard = (host for host in hosts if self.snapshot.node(host).answered)
         if untold := [host for host in heard if host not in self._reported_cuts]:
             seen = gather.observe_cluster(self.nodes, [Aspect.HOST], names=untold)
@@ -256,7 +273,10 @@ class Job:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> R:
-        """Run a long task (``@lasts``) on ``node``; print that it continues without the master."""
+        """Run a long-running ``function``, which is decorated with ``@lasts``, on ``node``.
+
+        First print a notice that the node continues the work even if this command ends.
+        """
         self.master.progress(f"  {node} goes on if this command ends; see salt-run kvmha.tasks")
         return self.ask(node, function, *args, **kwargs)
 
@@ -280,9 +300,10 @@ class Job:
     def answered(
         self, function: Callable[Concatenate[C, P], R], /, *args: P.args, **kwargs: P.kwargs
     ) -> dict[str, R | Unknown]:
-        """Return node -> result of a call that was already made with the job's first snapshot.
+        """Return node -> result of a call to ``function`` that has already been made.
 
-        Empty if the call was not among those requests: see ``Focus``.
+        A job can send calls along with the query for its first snapshot, by listing them in
+        ``Focus.requests``. The result is empty if this call was not listed there.
         """
         _, request = node_calls.request(function, *args, **kwargs)
         if not self.focus or request not in self.focus.requests:
@@ -311,7 +332,8 @@ class Job:
     def undeployed_votes(self) -> list[str]:
         """Return a reason to refuse the job if changes of nodes or quorum are not deployed yet.
 
-        Jobs use the pillar to decide which nodes to stop and start, and if the others keep quorum.
+        Such changes matter because a job relies on the pillar. From the pillar it decides which
+        nodes to stop and start, and whether the remaining nodes keep quorum.
         """
         nodes = self.snapshot.nodes
         names = [node.name for node in nodes if node.runs_corosync]

@@ -64,8 +64,9 @@ class Nodes:
     """A client for remote calls to ``minions``, a mapping of node name -> minion ID.
 
     ``pillar`` is the digest of the master's pillar. ``cluster`` is the cluster's name, which is
-    sent as the confirmation of a change. ``deadline`` is the timeout of a check, and ``patience``
-    the time for a required minion to show that it is alive, both in seconds.
+    sent as the ``confirm`` argument of calls that change a node. ``deadline`` is the timeout of a
+    status query on a node. ``patience`` is how long a minion whose response is required may take to
+    show that it is alive. Both are in seconds.
     """
 
     master: Master
@@ -78,7 +79,11 @@ class Nodes:
 
     @classmethod
     def of(cls, master: Master, pillar: str, cluster: ClusterSpec, silent: float = 0) -> Nodes:
-        """Return a client for the nodes of ``cluster``; ``silent`` overrides its timeouts (s)."""
+        """Return a client for the nodes of ``cluster``.
+
+        ``silent``, unless 0, is a number of seconds that replaces both configured timeouts,
+        ``deadline`` and ``patience``.
+        """
         minions = {node.name: node.minion_id for node in cluster.nodes}
         deadline = float(silent) or cluster.deadlines.check.total_seconds()
         usual = cluster.deadlines.answer.total_seconds(), master.opts.get("gather_job_timeout", 0)
@@ -87,7 +92,10 @@ class Nodes:
 
     @classmethod
     def by_id(cls, master: Master, ids: Collection[str]) -> Nodes:
-        """Return a client for any minion ``ids``, to call functions that take a ``Minion``."""
+        """Return a client for the minions with these IDs, which need not be cluster nodes.
+
+        Use it to call functions whose first parameter is a ``Minion``.
+        """
         return cls(master, {minion: minion for minion in ids})
 
     def within(self, seconds: float) -> Nodes:
@@ -126,7 +134,8 @@ class Nodes:
     ) -> dict[str, R | Unknown]:
         """Run ``function`` on ``nodes``; return node -> result, or Unknown with the reason.
 
-        Hosts already found absent in this run are waited for only if all ``nodes`` are absent.
+        The call does not wait for nodes that were found to be absent earlier in this run. If that
+        applies to all of ``nodes``, it waits for them as usual.
         """
         absent = self.master.run.absent
         waits = {} if absent.issuperset(nodes) else dict.fromkeys(absent, Wait.NO)
@@ -144,7 +153,8 @@ class Nodes:
         """Run ``function`` on ``nodes``; return node -> result, or Unknown with the reason.
 
         ``waits`` is called after each response, and returns the nodes that get a shorter timeout.
-        Calling a long task (``@lasts``) releases the cluster's lock for the rest of the command.
+        If ``function`` is long-running (decorated with ``@lasts``), the cluster's lock is released
+        first, and stays released for the rest of the command.
         """
         entry, request = node_calls.request(function, *args, **kwargs)
         request["spec"] = self.pillar

@@ -29,10 +29,10 @@ from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 class JobStep:
     """One step of a job: its ``plan`` for the preview, and the function ``act`` that applies it.
 
-    ``act`` returns the changes to report, or None if they are the planned ones. It also runs if
-    ``plan`` is empty, to finish an interrupted run. ``title`` is the progress line. The health
-    check ``gate`` must pass before the next step. ``if_failed`` describes the state after a
-    failure.
+    ``act`` returns the changes to report, or None if they are the planned ones. ``act`` is called
+    even if ``plan`` is empty, so that it can finish the work of an interrupted run. ``title`` is
+    printed as a progress line. ``gate`` names a health check that must pass before the next step.
+    ``if_failed`` is added to the error if the step fails, and describes the resulting state.
     """
 
     plan: Plan
@@ -51,11 +51,16 @@ class JobStep:
 class Work:
     """The ordered steps of a job. If there are none, ``notes`` explain why nothing is needed.
 
-    The user must type ``confirm``, if any, to cause ``effect`` ("stops db1").
-    A job that needs ``allow`` as well has a ``command``: its runner function and arguments.
-    ``backup`` saves the configuration before the first step. ``notes`` and ``proceed`` end the
-    preview, ``closing`` the result. ``seconds`` is the longest that the work may take, for a
-    maintenance window. ``named`` are the VMs that the user has named, in a job without a focus.
+    * ``confirm``: the text that the user must type to confirm the job; empty if none is needed.
+    * ``effect``: the consequence that the user confirms, such as "stops db1".
+    * ``command``: the runner function and its arguments. It is set only for a job that needs the
+      argument ``allow`` in addition to the confirmation.
+    * ``backup``: a function that saves the configuration before the first step.
+    * ``notes``: remarks at the end of the preview.
+    * ``proceed``: the preview's last note, on how to run the job; empty for the standard text.
+    * ``closing``: a function that returns the last notes of the result.
+    * ``seconds``: the longest that the work may take, to fit it into a maintenance window.
+    * ``named``: the VMs that the user has named, for a job that has no ``Focus`` to list them.
     """
 
     steps: Sequence[JobStep] = ()
@@ -83,12 +88,15 @@ def run(
     needs: Collection[Aspect] = USUAL,
     focus: Focus | None = None,
 ) -> dict[str, Any]:
-    """Run a job: call ``plan``, and return a preview (``test``) or the result of its steps.
+    """Run a job: call ``plan`` to get the steps, perform them, and return the result.
 
-    ``title`` names the job to others that find the cluster locked, and ``node`` is an argument that
-    must be a node. Without ``allow``, the confirmation permits all. The waits for ``window`` and
-    for the user's answer hold no lock; after each, the work is planned and checked again. See
-    ``Job`` for ``needs`` and ``focus``.
+    With ``test``, only a preview is returned. ``title`` is shown to other commands that find the
+    cluster locked by this job. ``node`` is the host that the command names, and must be in the
+    pillar. If ``allow`` is None, the user's confirmation permits any disruption.
+
+    The cluster is not locked while the job waits for the maintenance window (``window``) or for the
+    user's answer. After each such wait, the work is planned and checked again. See ``Job`` for
+    ``needs`` and ``focus``.
     """
     again = partial(run, master, title, plan, test=False, node=node, needs=needs, focus=focus)
     user, out = attendant.current(), master.run.out
@@ -153,7 +161,10 @@ def preview(steps: Sequence[JobStep]) -> Plan:
 
 
 def _confirmation_for_yes(work: Work, focus: Focus | None) -> str:
-    """Return the ``confirm`` value implied by ``--yes``; empty if unnamed VMs are affected."""
+    """Return the ``confirm`` value that the option ``--yes`` stands for.
+
+    The value is empty if the user named some VMs, and the job needs a confirmation for others too.
+    """
     named = focus.vms if focus else work.named
     return "" if named and {*names_in(work.confirm)} - {*named} else work.confirm
 
@@ -211,7 +222,10 @@ def is_permitted(todo: Plan, allow: AllowanceLike) -> bool:
 
 
 def _permit(job: Job, todo: Plan, allow: AllowanceLike, *, test: bool) -> None:
-    """Raise Refused unless ``todo`` is allowed; limit the rest of the job to its disruption."""
+    """Raise Refused if the plan ``todo`` is more disruptive than the job is allowed to be.
+
+    Otherwise narrow ``job.allowed``, so that later steps cannot disrupt more than this plan does.
+    """
     allowed = job.allowance(allow)
     if test and (above := [change for change in todo.changes if not allowed.covers(change)]):
         text = f"{todo.text()}\nrefused, because this needs permission"

@@ -27,9 +27,10 @@ def answer_of(
     needs_document: bool = True,
     **kwargs: Any,
 ) -> dict[str, Any]:
-    """Call ``function`` with the master, and return its result, or an error as ``problems``.
+    """Load the ``Master``, call ``function`` with it, and return the result.
 
-    Selectors in the argument ``vms`` are replaced by the names of their VMs.
+    An error is returned under the key ``problems``. In the keyword argument ``vms``, selectors such
+    as ``web*`` or ``tag:prod`` are replaced by the names of the matching VMs.
     """
     given = {"spec": pillar["kvmha"]} if pillar and "kvmha" in pillar else {}
     try:
@@ -52,7 +53,10 @@ def job(
     minion: str,
     **options: Any,
 ) -> dict[str, Any]:
-    """Run ``work`` for the runner ``function``; return its plan, as text for a person, or data."""
+    """Call ``work`` to implement the runner function named ``function``, and return its plan.
+
+    The plan is formatted as text if a person called salt-run. Programs get it as data.
+    """
     answer = answer_of(opts, work, None, minion, **options)
     status = exit_status(context, "changes" in answer)
     if "changes" not in answer or not is_for_people(opts, function):
@@ -69,9 +73,10 @@ def view(
     minion: str,
     **options: Any,
 ) -> dict[str, Any]:
-    """Run a read-only runner ``function``; return its result, as text for a person, or data.
+    """Implement the read-only runner function named ``function``, and return its result.
 
-    ``shown`` is a pair of functions: one collects the data, and the other formats it.
+    ``shown`` is a pair of functions: one collects the data, and the other formats it as text. A
+    person who called salt-run gets the text, and programs get the data.
     """
     look, text = shown
     answer = answer_of(opts, look, None, minion, **options)
@@ -95,7 +100,11 @@ def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]
 
 
 def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:
-    """Load the ``Master``, with the cluster definition from ``pillar``, ``minion`` or its own."""
+    """Load the ``Master`` with a freshly compiled pillar.
+
+    Unless the caller passes a cluster definition in ``pillar``, the definition comes from the
+    master's pillar or from the pillar of a node, such as ``minion``. See ``Master.load``.
+    """
     keep_quiet(opts)
     master = Master.load(opts, str(minion), is_given="kvmha" in (pillar or {}))
     misplaced.check(lambda: master.cluster(None)[1])

@@ -13,7 +13,10 @@ from kvmha.observing.problems import sickness
 
 
 def beside_sick_vms(name: str, plan: Callable[[Job], Work], *, test: bool) -> Callable[[Job], Work]:
-    """Wrap ``plan`` so that health checks skip VMs that were already unhealthy; notes list them."""
+    """Wrap the function ``plan`` so that the job's health checks skip already unhealthy VMs.
+
+    The skipped VMs are listed in the notes of the preview and of the result.
+    """
 
     def planned(job: Job) -> Work:
         master = job.master

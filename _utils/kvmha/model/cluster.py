@@ -211,8 +211,8 @@ class Deadlines:
 class ClusterSpec:
     """The top-level keys under ``kvmha``.
 
-    Once it is checked, VMs with ``state: absent`` are no longer in ``vms``, but in
-    ``former_vms``, and the ``avoid`` of a VM with ``pinned_to`` lists all other nodes.
+    Validation changes two things. VMs with ``state: absent`` move from ``vms`` to ``former_vms``.
+    For a VM with ``pinned_to``, the list ``avoid`` is filled with all other nodes.
     """
 
     cluster: Cluster = field("object", "The cluster's identity.", of=Cluster)
@@ -341,7 +341,7 @@ class ClusterSpec:
         return None
 
     def filesystems_of_disks(self, vm: Vm) -> list[Filesystem]:
-        """Return the filesystems that hold disks of ``vm``, other than its own."""
+        """Return the filesystems that hold disks of ``vm``, except the one with the VM's folder."""
         names = {disk.filesystem for disk in vm.disks}
         own = self.filesystem_of(vm)
         return [fs for fs in self.storage.filesystems if fs.name in names and fs != own]
@@ -350,7 +350,8 @@ class ClusterSpec:
     def lockspace(self) -> Filesystem | None:
         """The filesystem that holds the leases of virtlockd, None if kvmha configures none.
 
-        ``load_own`` resolves ``auto`` once a deployment has switched leases on.
+        The result is also None while ``libvirt.locking`` is ``auto``. Once a deployment has enabled
+        leases, ``load_own`` replaces ``auto`` by the actual setting when it loads the pillar.
         """
         return self.default_lockspace if self.libvirt.locking == "virtlockd" else None
 
@@ -381,8 +382,8 @@ class ClusterSpec:
 def xml_path(spec: ClusterSpec, vm: Vm) -> str:
     """Return the path of the domain XML of ``vm``, outside libvirt's own folders.
 
-    The resource agent undefines the domain before it creates it, which removes a file below
-    /etc/libvirt/qemu (resource-agents, heartbeat/VirtualDomain).
+    The file cannot be below /etc/libvirt/qemu. The resource agent undefines the domain before
+    starting it, and libvirt would then delete the file (resource-agents, heartbeat/VirtualDomain).
     """
     return f"{spec.folder_of(vm)}/{vm.name}.xml"
 

@@ -31,7 +31,11 @@ def read_cluster(data: Mapping[str, Any]) -> tuple[ClusterSpec, Reader]:
 
 
 def _with_vm_defaults(data: dict[str, Any]) -> dict[str, Any]:
-    """Copy ``vm_defaults`` into each VM, unless they are invalid and would be reported per VM."""
+    """Return ``data`` with the values of ``vm_defaults`` copied into each VM that lacks them.
+
+    Nothing is copied if ``vm_defaults`` has an error, which would otherwise be repeated for each
+    VM.
+    """
     defaults = data.get("vm_defaults")
     if not defaults or not kinds.is_list(data.get("vms")) or read_part(VmDefaults, defaults)[1]:
         return data
@@ -67,10 +71,10 @@ def read_part(cls: type, data: Mapping[str, Any]) -> tuple[Any, list[Problem]]:
 class Reader:
     """Converts pillar data to the model's dataclasses, and collects the errors.
 
-    An invalid value is replaced by a unique placeholder, so that the rules can still compare the
-    other values. ``unread`` lists the invalid keys in the notation of the rules: ``nodes[].id``.
-    ``root`` is the class of the whole document. With ``of_form``, the data comes from a Uyuni form,
-    and blank list items are ignored.
+    An invalid value is replaced by a unique placeholder, so that the validation rules can still
+    compare the other values later. ``unread`` lists the invalid keys without list indexes, as the
+    rules name them: ``nodes[].id``. ``root`` is the dataclass of the whole input. With ``of_form``,
+    the data comes from a Uyuni form, and blank list items are ignored.
     """
 
     def __init__(self, root: type, *, of_form: bool = False) -> None:
@@ -137,7 +141,11 @@ class Reader:
     def _check_valid_for_kind(
         self, cls: type, data: Mapping[str, Any], meta: Meta, place: str
     ) -> None:
-        """Report a key that is not valid for this kind of object; either may be the mistake."""
+        """Report the key at ``place`` if it is not allowed for the kind of object that contains it.
+
+        Another key of the object selects the kind. The user's mistake may be in either key, so both
+        are marked as invalid.
+        """
         if not meta.only:
             return
         key, of_kind = next((name, field) for name, field in fields_of(cls) if field.choices)
@@ -257,8 +265,9 @@ def _is_blank(value: Any, meta: Meta) -> bool:
     """Return True if ``value`` is an object from a form that nobody has filled in.
 
     Uyuni's forms show one such item in an empty list: optional keys hold their defaults, and
-    required keys are empty. An object of a class without required keys or ``ONE_OF`` is never
-    blank, because it may be intended.
+    required keys are empty. An object can be blank only if its class has a required key, or
+    requires one of several keys (``ONE_OF``). For other classes, an object with nothing but
+    defaults may be intended.
     """
     cls = class_of(meta)
     if cls is None or meta.kind != "object" or not isinstance(value, Mapping):
@@ -311,7 +320,11 @@ def _field_hint(meta: Meta) -> str:
 
 
 def _left_empty(place: str, meta: Meta) -> Problem:
-    """Return the warning for an empty key, with the meaning of ``none`` from its description."""
+    """Return the warning for a pillar key that was written without a value.
+
+    For a list, the warning explains the effect of having no items. That explanation is the text
+    after ``none:`` in the key's description.
+    """
     if not meta.many:
         hint = "indent its keys under it, or remove it"
         return Problem(place, "is empty, and is ignored", hint, "LEFT_EMPTY")

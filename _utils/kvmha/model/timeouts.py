@@ -29,11 +29,12 @@ SHORT_DEVICE_TIMEOUT = timedelta(seconds=5)
 
 @immutable
 class Timeouts:
-    """All timeouts of the cluster; zero means that one does not apply.
+    """All timeouts of the cluster. A timeout that does not apply to this cluster is zero.
 
-    ``membership`` is token plus consensus, without ``token_coefficient``. ``watchdog_fencing`` is
-    ``stonith-watchdog-timeout``. ``sync_timeout`` is the qdevice's. ``storage_loss`` is how long a
-    disk may fail on one host before that host gives up its VMs.
+    ``membership`` is corosync's token timeout plus its consensus timeout, without the addition from
+    ``token_coefficient``. ``watchdog_fencing`` is Pacemaker's ``stonith-watchdog-timeout``.
+    ``sync_timeout`` is the qdevice option of that name. ``storage_loss`` is how long a disk may be
+    unreachable from one host before that host gives up its VMs.
     """
 
     token: timedelta
@@ -54,15 +55,17 @@ class Timeouts:
 def derive(spec: ClusterSpec) -> Timeouts:
     """Calculate the cluster's timeouts from ``spec``.
 
-    ``token`` and ``consensus`` are the effective values: with a nodelist, corosync adds
-    ``token_coefficient`` (650 ms by default) to the token for every node beyond two, and consensus
-    defaults to 1.2 times the result. ``stonith_timeout`` and ``delay_start`` use the configured
-    token instead, as crmsh does: it reports a smaller value as an error, and a larger one as a
-    warning.
+    ``token`` and ``consensus`` are the effective values. With a nodelist, corosync adds
+    ``token_coefficient`` (650 ms by default) to the token for every node beyond two. Consensus
+    defaults to 1.2 times the result.
+
+    ``stonith_timeout`` and ``delay_start`` are calculated from the configured token instead, to
+    match crmsh exactly. crmsh reports an error if one of them is below its own result, and a
+    warning if it is above.
 
     ``delay_max`` is the random delay that keeps two nodes from fencing each other with SBD disks.
-    ``start_limit`` is systemd's TimeoutStartSec for sbd. All except corosync's timeouts are whole
-    seconds, as their tools require.
+    ``start_limit`` is systemd's TimeoutStartSec for sbd. All timeouts except corosync's are whole
+    seconds, as the programs that use them require.
     """
     count, sbd = len(spec.nodes), spec.fencing.sbd
     written = spec.corosync.token
@@ -110,10 +113,11 @@ def are_two(spec: ClusterSpec) -> bool:
 
 
 def disk_loss_resets(spec: ClusterSpec) -> bool:
-    """Tell whether SBD resets a node that loses its disks, although the cluster has quorum.
+    """Return True if SBD resets a node that loses its SBD disks, even if the cluster has quorum.
 
-    SBD ignores a quorum that a qdevice may take longer to decide than the watchdog timeout. sbd
-    1.5.2 logs "quorum using qdevice is distrusted".
+    This happens if the qdevice's ``sync_timeout`` is longer than the watchdog timeout. The qdevice
+    might then decide on quorum too late, so SBD does not rely on quorum. sbd 1.5.2 logs "quorum
+    using qdevice is distrusted".
     """
     times = derive(spec)
     return bool(spec.fencing.disks) and times.sync_timeout > times.watchdog
@@ -129,7 +133,8 @@ def _watchdog_fencing(spec: ClusterSpec, derived: timedelta) -> timedelta:
 def fits_sync_timeout(spec: ClusterSpec) -> bool:
     """Return True if kvmha chooses the qdevice's ``sync_timeout``, to fit the watchdog timeout.
 
-    kvmha adjusts this one of the two, because corosync and SBD apply a new value while they run.
+    kvmha adjusts ``sync_timeout`` rather than the watchdog timeout, because corosync and SBD accept
+    a new ``sync_timeout`` without a restart.
     """
     device = spec.corosync.quorum.device
     is_open = device.sync_timeout is None and "corosync" not in spec.as_found
@@ -154,8 +159,9 @@ def _storage_loss(spec: ClusterSpec) -> timedelta:
 def path_failover(spec: ClusterSpec) -> timedelta:
     """Return how long I/O may wait on a dead path before multipath switches to another.
 
-    iSCSI detects the loss with its pings; Fibre Channel is notified by the switch. Both then hold
-    the requests for ``fast_io_fail_tmo`` (multipath.conf(5)), or iSCSI for its own timeout.
+    First the loss must be detected: iSCSI uses pings, and Fibre Channel is notified by the switch.
+    The requests are then held for ``fast_io_fail_tmo`` (multipath.conf(5)). With iSCSI, the
+    target's ``replacement_timeout`` counts instead if it is longer.
     """
     seconds = str(spec.storage.multipath.defaults.get("fast_io_fail_tmo", ""))
     held = span(int(seconds), SECOND) if seconds.isdecimal() else _FAST_IO_FAIL

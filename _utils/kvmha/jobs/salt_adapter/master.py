@@ -1,4 +1,4 @@
-"""The Salt master as a job needs it: options, pillar, records, nodes and clock."""
+"""Gives a job access to the Salt master's options, pillar, stored files, minions and clock."""
 
 from __future__ import annotations
 
@@ -56,10 +56,11 @@ class Master:
     def of_state(
         cls, opts: Mapping[str, Any], pillar: Mapping[str, Any], context: MutableMapping[str, Any]
     ) -> Master:
-        """Return the ``Master`` for a Salt state; all states share one run through ``context``.
+        """Return the ``Master`` for a Salt state; ``context`` holds the data that all states share.
 
-        In an orchestration, Salt replaces the option ``user`` by the caller, such as
-        ``sudo_alice``. That may be no account, and must not own the master's files.
+        In an orchestration, Salt sets the option ``user`` to the caller's name, such as
+        ``sudo_alice``. That name may not exist as an account, and must not own the master's files.
+        The option is therefore reset to the user that this process runs as.
         """
         if (command := commands.current()) and opts.get("user") == command.entry.user:
             opts = {**opts, "user": pwd.getpwuid(os.geteuid()).pw_name}
@@ -90,7 +91,10 @@ class Master:
         return self.simulation or SaltWorld(self.opts)
 
     def wait(self, missing: Callable[[], str], *, timeout: float, interval: float = 1.0) -> None:
-        """Wait until ``missing`` returns nothing; raise TimedOut after ``timeout`` seconds."""
+        """Poll ``missing``, which describes an unmet condition, until it returns an empty string.
+
+        Raises TimedOut after ``timeout`` seconds.
+        """
         clock, pause = self.world.clock, self.world.pause
         reason = ""
 
@@ -116,9 +120,10 @@ class Master:
         allow: str,
         **kwargs: Any,
     ) -> dict[str, Any]:
-        """Run ``converge`` with ``plan`` and ``apply``, and return the state's result.
+        """Implement a Salt state with the functions ``plan`` and ``apply``; see ``converge``.
 
-        Both get this master and ``kwargs``, ``apply`` also the plan's digest.
+        Both functions are called with this master and ``kwargs``. ``apply`` also gets the plan's
+        digest, as ``expect``. Returns the state's result.
         """
         return converge(
             name,

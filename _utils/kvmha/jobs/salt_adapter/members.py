@@ -32,13 +32,15 @@ def plan(
 ) -> Plan:
     """Plan the master's changes for a cluster: its corosync key, and the minions that get it.
 
-    ``pillar`` is the master's, and may supply the key. ``proofs`` sends a challenge to all nodes,
-    and returns minion -> ``authkey.proof`` for those whose pillar matches the master's. It is
-    called before an existing key goes to more minions. ``begins_leases`` records that
-    ``libvirt.locking: auto`` means disk leases.
+    ``pillar`` is the master's pillar, which may supply the key. With ``begins_leases``, the plan
+    also records that ``libvirt.locking: auto`` now means virtlockd's disk leases.
 
-    Raises Refused if no such minion was a node before or has the key, since they are then another
-    cluster of the same name. Also raises it for nodes that belong to another cluster.
+    ``proofs`` is called before an existing key goes to more minions. It sends a challenge to all
+    nodes, and returns minion -> ``authkey.proof`` for the minions whose pillar matches the
+    master's. At least one of these minions must have the key, or have been a node of this cluster
+    before. Otherwise they are taken for another cluster of the same name, and Refused is raised.
+
+    Refused is also raised if a node already belongs to another cluster.
     """
     name, known = folder_of(config_dir, spec).name, read(config_dir)
     path = authkey.path_of(config_dir, name)
@@ -60,7 +62,10 @@ def plan(
 
 
 def plan_leases(config_dir: Path, spec: ClusterSpec, *, has_leases: bool) -> Plan:
-    """Plan to update the master's record of disk leases to match an existing cluster."""
+    """Plan to update the master's record of whether the cluster uses virtlockd's disk leases.
+
+    ``has_leases`` is the actual state of the existing cluster.
+    """
     folder = folder_of(config_dir, spec)
     old = "virtlockd" if (folder / _LOCKING).exists() else None
     new = "virtlockd" if has_leases else None
@@ -76,10 +81,11 @@ def awaits_leases(config_dir: Path, spec: ClusterSpec) -> bool:
 
 
 def folder_of(config_dir: Path, spec: ClusterSpec) -> Path:
-    """Return the cluster's folder on the master; it has a former name until ``apply`` renames it.
+    """Return the cluster's folder on the master.
 
-    A former name counts only if it has exactly the same minions. Otherwise any pillar could claim
-    the key of another cluster.
+    After the cluster is renamed, the folder keeps the former name until ``apply`` renames it. A
+    folder with a former name is used only if it records exactly the minions that ``spec`` has.
+    Without that check, any pillar could claim the key of another cluster.
     """
     own = authkey.path_of(config_dir, spec.cluster.name).parent
     if spec.cluster.former_names and not (own / _FILE).exists():
@@ -139,7 +145,10 @@ def _minions(spec: ClusterSpec) -> frozenset[str]:
 
 
 def _first_name(path: Path, spec: ClusterSpec) -> Iterator[Change]:
-    """Yield the change that records the original name; raise Refused if the pillar dropped it."""
+    """Yield the change that records the original name of a renamed cluster in the file ``path``.
+
+    Raises Refused if a name is already recorded, and the pillar has a different original name.
+    """
     recorded, first = (files.read(path) or "").strip(), spec.cluster.first_name
     if recorded and recorded != first:
         raise Refused(

@@ -35,10 +35,11 @@ hide_unclosed()
 
 
 def exit_status(context: dict[str, Any], well: bool) -> dict[str, Any]:
-    """Set the runner's exit status (0 if ``well``), and return it as ``{"retcode": ...}``.
+    """Set the runner's exit status, and return it as ``{"retcode": ...}``.
 
-    ``salt-run`` reads it from the result, and events from ``context``, the runner's
-    ``__context__``.
+    The status is 0 if ``well`` is True, and 1 otherwise. It is needed in two places. ``salt-run``
+    reads it from the runner's result. Salt's events take it from the runner's ``__context__``,
+    which is passed as ``context``.
     """
     context["retcode"] = int(not well)
     return {"retcode": int(not well)}
@@ -55,9 +56,12 @@ def is_for_people(opts: Mapping[str, Any], function: str) -> bool:
 def typed(function: Callable[P, R]) -> Callable[..., Any]:
     """Decorate a runner function to convert its arguments to their annotated types.
 
-    An invalid argument or a signal is returned as ``problems``, since ``salt-run`` would print a
-    traceback. The signature shown to Salt accepts any keyword, so that unknown ones are reported
-    here: ``salt-run`` would exit with 0, and salt-api would drop them silently.
+    An invalid argument or an interruption by a signal is reported in the result's key ``problems``.
+    An exception would make ``salt-run`` print a traceback.
+
+    The signature shown to Salt accepts any keyword, so that this decorator can report unknown
+    keywords. If they were left to Salt, ``salt-run`` would exit with 0, and salt-api would drop
+    them silently.
     """
     from kvmha.jobs.salt_adapter.commands import recorded  # noqa: PLC0415 - ADR 80
 
@@ -106,7 +110,8 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
 def as_promised(salt: Mapping[str, Any]) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Return a decorator that enforces read-only mode if a docstring has "Changes nothing".
 
-    ``salt`` has ``__opts__``. ``typed`` and ``user_errors`` include this decorator.
+    ``salt`` is a mapping with the key ``__opts__``, such as the globals of a Salt module. ``typed``
+    and ``user_errors`` already apply this decorator.
     """
 
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
@@ -133,11 +138,11 @@ def _is_foreign(spec: object) -> bool:
 
 
 def own_path(opts: Mapping[str, Any], path: Name) -> Name:
-    """Return the local file ``path``; raise KvmhaError if a remote caller has passed it.
+    """Return ``path`` unchanged; raise KvmhaError if a remote caller has passed this file path.
 
     A daemon performs remote calls (``salt``, salt-api, another minion) as its own user, usually
-    root, so a remote caller could read and replace any file. ``opts`` is ``__opts__``, where Salt
-    notes the program that read its configuration.
+    root. Without this check, a remote caller could read and replace any file. ``opts`` is
+    ``__opts__``, which shows whether the running program is salt-call, salt-run or a daemon.
     """
     if path and not _is_local_call(opts):
         hint = f"use {salt_call()} on that host, or pass the file's content to an export as text="
@@ -157,13 +162,15 @@ def user_errors(function: Callable[P, R]) -> Callable[P, R]:
 
     A returned plan gets the keys ``cost`` (seconds, and programs started) and ``allow`` (the
     disruption that the pillar allows). A function named ``apply`` or ``NOUN_apply`` honours test
-    mode and refuses to disrupt without consent: see ``_converging``. The values of
-    ``kvmha_secrets`` are removed from its errors and notes. For a read-only function that is done
-    only if it got no arguments: otherwise the gaps would confirm a caller's guess.
+    mode and refuses to disrupt without consent: see ``_converging``.
 
-    A remote caller may pass a document as ``spec``. It may name no file that the minion's pillar
-    does not name, and contain no password, since the plan would show whether that is the one in
-    use. No argument may look like an option of a program.
+    The values of ``kvmha_secrets`` are removed from errors and from a plan's notes. A read-only
+    function that was called with arguments is an exception. Its caller could pass a guessed
+    password, and the removal of that text would confirm the guess.
+
+    A remote caller may pass a cluster definition as ``spec``. That definition may name only files
+    that the minion's pillar also names. It must not contain a password, since the plan would show
+    whether that password is in use. No argument may look like a command-line option.
     """
     changes = function.__name__.endswith("apply")
     salt = _globals(function)
@@ -171,9 +178,10 @@ def user_errors(function: Callable[P, R]) -> Callable[P, R]:
 
 
 def guard(run: Callable[P, R], salt: Mapping[str, Any], *, changes: bool) -> Callable[P, R]:
-    """Return ``run`` with the checks of ``user_errors``, except test mode.
+    """Wrap ``run`` in the checks of ``user_errors``, but without its handling of test mode.
 
-    ``salt`` has ``__opts__`` and ``__pillar__``; ``changes`` is True if ``run`` applies a plan.
+    ``salt`` is a mapping with the keys ``__opts__`` and ``__pillar__``. ``changes`` is True if
+    ``run`` applies a plan.
     """
     signature = inspect.signature(run)
     guarded = as_promised(salt)(run)
@@ -223,9 +231,10 @@ def _allowed(pillar: Mapping[str, Any]) -> dict[str, str]:
 def _refuse_foreign(
     spec: Mapping[str, Any], pillar: Mapping[str, Any], opts: Mapping[str, Any]
 ) -> frozenset[str] | None:
-    """Raise KvmhaError for a remote caller's document that names files or contains passwords.
+    """Raise KvmhaError if a remote caller's ``spec`` has passwords, or files not in the pillar.
 
-    Return the names of the parameters that are secrets in the pillar; None for a local call.
+    Otherwise return the names of the parameters whose values the pillar takes from
+    ``kvmha_secrets``. A local call is not restricted, and gives None.
     """
     for path in files_beside(spec, pillar):
         own_path(opts, path)
@@ -242,10 +251,13 @@ def disruptive(
 ) -> Callable[[Callable[P, R]], Callable[..., Any]]:
     """Return a decorator that adds ``confirm`` and ``test`` to a disruptive function.
 
-    It is for functions that have no plan. ``confirm`` must be the name of the target: the value of
-    the argument ``hits``, or the cluster's name in the minion's pillar. With ``test``, by default
-    the minion's test mode, nothing is done and the result has the key ``would``. ``act`` describes
-    the effect for the user; ``{node}`` in it is the argument ``node``.
+    It is for functions that have no plan. The caller must pass the name of the target as
+    ``confirm``. ``hits`` names the function's argument that holds the target. If there is no such
+    argument or it is empty, the target is the cluster that the minion's pillar names.
+
+    ``act`` describes the effect for the user. A placeholder in it, such as ``{node}``, is replaced
+    by the function's argument of that name. With ``test``, the function is not called, and this
+    description is returned under the key ``would``. ``test`` defaults to the minion's test mode.
     """
 
     def decorate(function: Callable[P, R]) -> Callable[..., Any]:
@@ -269,7 +281,10 @@ def disruptive(
 
 
 def refuse_unconfirmed(confirm: str, name: str, act: str) -> None:
-    """Raise Refused unless ``confirm`` matches ``name``, the targets of the action ``act``."""
+    """Raise Refused unless the user's ``confirm`` value matches ``name``.
+
+    ``name`` lists the targets of the action. ``act`` describes the action in the error message.
+    """
     if not confirms(str(confirm), name):
         needed = confirmation(name)
         hint = f"repeat the command with confirm={needed}; with test=True nothing is changed"
@@ -284,9 +299,11 @@ def is_test(opts: Mapping[str, Any], test: bool | None) -> bool:
 def _converging(function: Callable[P, R]) -> Callable[P, R]:
     """Wrap an ``apply`` function to honour test mode and refuse unapproved disruption.
 
-    In test mode the module's function ``plan`` (``NOUN_plan``) is called instead. Without
-    ``expect``, the digest of a plan, and without ``allow`` a disruptive plan is refused: states
-    give one or the other. A function with ``confirm`` checks that itself.
+    In test mode, the module's matching function, ``plan`` or ``NOUN_plan``, is called instead.
+
+    A disruptive plan is refused unless the caller passes ``expect`` (the digest of a plan) or
+    ``allow``. Salt states always pass one of the two. The refusal is skipped for a function that
+    has the parameter ``confirm``, because such a function checks the user's consent itself.
     """
     signature = inspect.signature(function)
 
@@ -320,11 +337,11 @@ def _change(function: Callable[..., R], args: tuple[Any, ...], kwargs: dict[str,
 def _with_arguments(
     function: Callable[..., Any], signature: inspect.Signature, **more: Any
 ) -> Callable[..., Any]:
-    """Add the parameters ``more``, with their defaults, to the signature that Salt sees.
+    """Add a parameter to the signature that Salt sees, for each name and default in ``more``.
 
-    Salt refuses arguments that are not in the signature, and Salt 3006 does not see keyword-only
-    ones. These are therefore shown as the last positional ones, so that adding one does not shift
-    the position of ``more``.
+    Salt refuses arguments that are not in the signature. Salt 3006 does not see keyword-only
+    parameters, so these are shown as positional parameters. They come after the parameters from
+    ``more``, which thus keep their positions when the function gains a keyword-only parameter.
     """
     added = [
         inspect.Parameter(name, inspect.Parameter.POSITIONAL_OR_KEYWORD, default=default)

@@ -1,4 +1,4 @@
-"""The nodes' progress lines for long work, on Salt's event bus."""
+"""Sends the nodes' progress messages over Salt's event bus, and receives them on the master."""
 
 from __future__ import annotations
 
@@ -37,9 +37,10 @@ def heard(
 ) -> Iterator[None]:
     """Pass the nodes' progress messages to ``on_message``, in a thread, while the block runs.
 
-    ``opts`` are the master's. ``nodes(opts)`` returns the IDs of the minions to listen to. Other
-    minions can send such messages too, even in a node's name, but cannot sign them. Errors of the
-    event bus are ignored, since nothing depends on the messages.
+    ``opts`` holds the master's options. ``nodes(opts)`` returns the IDs of the minions to listen
+    to. Only messages with a valid signature are passed on, because any other minion could send a
+    message in a node's name. Errors of the event bus are ignored, since nothing depends on the
+    messages.
     """
     from salt.utils.event import get_master_event  # noqa: PLC0415 - absent where there is no Salt
 

@@ -27,7 +27,8 @@ _LARGEST = 256 * MIB  # unpacked
 class Keys:
     """Our own private key and the peer's public key, to encrypt and sign data between the two.
 
-    ``former`` are files with earlier private keys, to decrypt data that they sealed for themselves.
+    ``former`` lists the files of our earlier private keys. They are needed to decrypt data that we
+    encrypted for ourselves before our key was replaced.
     """
 
     own: Any
@@ -42,7 +43,10 @@ class Keys:
 
     @classmethod
     def of_master(cls, opts: Mapping[str, Any]) -> Keys:
-        """Return the keys with which the master encrypts data for itself; ``opts`` are its own."""
+        """Return the keys with which the master encrypts data for itself.
+
+        ``opts`` holds the master's options.
+        """
         own = _key(pki.private_key(opts))
         return cls(own, own.public_key(), pki.former_keys(opts))
 
@@ -77,7 +81,11 @@ class Keys:
             raise KvmhaError("the data is damaged, or was sealed with another Salt key") from None
 
     def seal_order(self, data: Any, seconds: float = 900) -> str:
-        """Seal ``data`` to expire after ``seconds``, since the job cache allows a replay."""
+        """Encrypt and sign ``data`` like ``seal``, with an expiry time ``seconds`` from now.
+
+        The expiry limits replay attacks: Salt keeps the text in its job cache, from where somebody
+        could send it again.
+        """
         return self.seal({"order": data, "expires": time.time() + seconds})
 
     def unseal_order(self, text: str) -> Any:

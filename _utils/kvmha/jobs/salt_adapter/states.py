@@ -1,4 +1,4 @@
-"""Decorators and helpers for the files in ``_states``."""
+"""Adds error handling and history entries to kvmha's Salt states, and runs their plan and apply."""
 
 from __future__ import annotations
 
@@ -71,7 +71,8 @@ def as_command(state: State[P]) -> State[P]:
 def _salt_globals(state: State[P]) -> dict[str, Any]:
     """Return the globals of ``state``, together with Salt's variables for the current call.
 
-    Salt injects those into the module of the outermost decorator, which is this one.
+    Salt injects these variables into the module that defines the state's outermost decorator. They
+    are therefore found in this module's globals.
     """
     return {**globals(), **state.__globals__}
 

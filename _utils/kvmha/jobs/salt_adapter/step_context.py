@@ -1,4 +1,4 @@
-"""The context of a step's handler, made from the globals of a Salt module or from a node call."""
+"""Builds the ``StepContext`` of a deployment step, and guards read-only calls that use one."""
 
 from __future__ import annotations
 
@@ -16,7 +16,11 @@ R = TypeVar("R")
 
 
 def step_context(salt: Mapping[str, Any], spec: Mapping[str, Any] | None) -> StepContext:
-    """Return the context for an execution function with ``spec``; ``salt`` are its globals."""
+    """Return the ``StepContext`` for a call of an execution function.
+
+    ``salt`` holds the globals of the function's Salt module. ``spec``, if given, is a cluster
+    definition that replaces the one in the pillar.
+    """
     opts, pillar, functions = salt["__opts__"], salt["__pillar__"], salt["__salt__"]
     progress = partial(tell, functions, opts)
     minion = Minion(Runner(), opts, pillar, salt["__grains__"], functions, tell=progress)
@@ -24,13 +28,14 @@ def step_context(salt: Mapping[str, Any], spec: Mapping[str, Any] | None) -> Ste
 
 
 def guarded_read(here: StepContext, read: Callable[[StepContext], R]) -> R:
-    """Call ``read`` with the checks and errors of a read-only execution function.
+    """Call the function ``read`` as if it were a read-only execution function.
 
-    See ``user_errors``: it raises CommandExecutionError, and a plan gets ``cost`` and ``allow``.
+    The checks of ``user_errors`` apply. kvmha's errors are raised as CommandExecutionError, and a
+    returned plan gets the keys ``cost`` and ``allow``.
     """
 
     def plan(spec: Mapping[str, Any] | None) -> R:
-        """Changes nothing."""
+        """Call ``read`` for the cluster definition ``spec``. Changes nothing."""
         return read(StepContext(here.minion, spec))
 
     salt = {"__opts__": here.minion.opts, "__pillar__": here.minion.pillar}

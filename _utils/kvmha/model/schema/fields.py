@@ -136,10 +136,11 @@ def classes_of(cls: type) -> tuple[type, ...]:
 def values_in(
     item: Any, place: str, is_wanted: Callable[[Meta], object]
 ) -> Iterator[tuple[str, Any, Meta]]:
-    """Yield key path, value and metadata of each set field that ``is_wanted`` selects, recursively.
+    """Yield key path, value and metadata of selected fields in ``item`` and its nested objects.
 
-    ``place`` is the key path of ``item``. List items are yielded one by one, and an object before
-    its fields.
+    A field is selected if its value is truthy and ``is_wanted`` accepts its metadata. ``place`` is
+    the key path of ``item``. List items are yielded one by one. An object is yielded before its
+    fields.
     """
     cls: Any = type(item)
     for name, meta in fields_of(cls):

@@ -58,7 +58,10 @@ def is_list(value: Any) -> bool:
 
 
 def is_masked(value: Any) -> bool:
-    """Return True if ``value``, or a value in it, is the mask of Salt 3008's ``pillar.get``."""
+    """Return True if ``value`` is the placeholder with which Salt 3008's ``pillar.get`` hides data.
+
+    The result is also True for a mapping that has this placeholder among its values.
+    """
     if isinstance(value, str):
         return value == MASK
     return isinstance(value, Mapping) and MASK in value.values()
@@ -73,8 +76,9 @@ def example(meta: Meta) -> str:
 def described(value: Any, meta: Meta | None = None) -> str:
     """Describe ``value`` for an error message, such as ``a list`` or ``a string of 8 characters``.
 
-    The value is quoted only if ``meta`` shows that it cannot be a password. For example, a string
-    in the place of a mapping may contain everything that was meant to go into the mapping.
+    The value itself is shown only if it is a boolean, or if ``meta`` shows that it cannot be a
+    password. Even a key that expects a mapping can leak one: by mistake, the whole content of the
+    mapping may have been written as one string.
     """
     if value is None:
         return "nothing"
@@ -112,7 +116,10 @@ def _character(char: str) -> str:
 
 
 def _choice_error(value: Any, meta: Meta) -> Unreadable:
-    """Return the error for a value that is not among its field's choices, even with quotes."""
+    """Return the error for a value that is not among its field's choices.
+
+    The hint does not suggest YAML quotes, because they would not make the value valid.
+    """
     text = ("yes" if value else "no") if isinstance(value, bool) else str(value)
     listed, description = ", ".join(filter(None, meta.choices)), described(value, meta)
     message = f"expected one of {listed}, found {description}"

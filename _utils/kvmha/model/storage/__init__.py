@@ -135,7 +135,7 @@ class Storage:
         return self.ocfs2.stack if self.uses_ocfs2 else ""
 
     def needs_dlm(self, filesystem: Filesystem) -> bool:
-        """Tell whether ``filesystem`` takes its locks from Pacemaker's DLM."""
+        """Return True if ``filesystem`` uses the distributed lock manager that Pacemaker runs."""
         own = filesystem.type == "ocfs2" and self.ocfs2.stack == "o2cb"
         return filesystem.is_shared and not own
 

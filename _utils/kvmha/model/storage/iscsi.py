@@ -103,7 +103,7 @@ class Iscsi:
 def portal(text: str) -> tuple[str, int]:
     """Parse an iSCSI portal into IP address and port; raise ValueError if it is invalid.
 
-    Host names are rejected, because open-iscsi stores its node records under this address.
+    Host names are rejected, because open-iscsi stores its node records under the IP address.
     """
     head, colon, tail = text.rpartition(":")
     bare = text.startswith("[") and text.endswith("]")

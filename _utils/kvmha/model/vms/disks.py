@@ -135,8 +135,9 @@ class Install:
     """``vms[].install``: an installation that runs once, on new disks.
 
     Set either `iso`, or `kernel` and `initrd`. Each is a path on the nodes, `salt://` or
-    `http(s)://`. An `iso` without `answers` or `cmdline` is a CD for an installation by hand.
-    Any other installation is a task, which ends when the installer first reboots or powers off.
+    `http(s)://`. An `iso` without `answers` or `cmdline` is a CD for an installation by hand. Any
+    other installation runs unattended in the background, and ends when the installer first reboots
+    or powers off.
     """
 
     iso: str = field(

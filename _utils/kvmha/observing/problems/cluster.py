@@ -126,9 +126,10 @@ def switching(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Report a CIB that seems erased, because all its resources are orphans.
+    """Report a CIB that seems erased, because Pacemaker lists every resource as an orphan.
 
-    New fencing devices would then reset the hosts of those resources.
+    Deploying onto such a CIB is dangerous. Once it has fencing devices again, they would reset the
+    hosts that still run the orphaned resources.
     """
     for view in status.snapshot.views.values():
         orphans = {name for name, states in view.troubles.items() if "orphaned" in states}
@@ -184,7 +185,10 @@ def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def _is_offline(status: Status, view: Crm, name: str) -> bool:
-    """Return True if ``view`` shows ``name`` offline, unless it reports Pacemaker as stopped."""
+    """Return True if the node ``name`` is not online in the Pacemaker status ``view``.
+
+    The result is False if that node itself reports that its Pacemaker is stopped.
+    """
     own = known(status.snapshot.node(name).crm)
     return name not in view.online and (own is None or own.running)
 
@@ -195,7 +199,10 @@ def _flagged(observer: str, view: Crm, flag: str, code: str) -> Iterator[Problem
 
 
 def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Report corosync links that are down within a partition; between partitions, they all are."""
+    """Report corosync links that are down between nodes of the same partition.
+
+    Links between different partitions are not reported, because all of those are down.
+    """
     for link in status.links:
         if not link.broken:
             continue
@@ -251,7 +258,10 @@ def _lost_disks(node: ObservedNode) -> dict[str, str]:
 
 
 def _disks(node: ObservedNode) -> set[str]:
-    """Return the SBD disks that ``node`` uses. During a change, they are not the pillar's."""
+    """Return the SBD disks that ``node`` actually uses.
+
+    While the SBD disks are being replaced, these can differ from the disks in the pillar.
+    """
     return {*read.slots, *read.unreadable} if (read := known(node.sbd_disks)) else set()
 
 
@@ -266,9 +276,10 @@ def _unreadable(node: ObservedNode) -> Iterator[Problem]:
 
 
 def _slots(node: ObservedNode, judged: dict[str, set[str]]) -> Iterator[Problem]:
-    """Report missing SBD slots, and slots that hold a message.
+    """Report SBD disks on which ``node`` has no slot, and slots that hold a message.
 
-    A message is ignored if its host was removed, is out of service, or uses other disks.
+    ``judged`` maps each checked node to the SBD disks that it uses. A message is ignored if it is
+    addressed to a host that was removed, is out of service, or uses other disks.
     """
     for disk, slots in read.slots.items() if (read := known(node.sbd_disks)) else ():
         if node.name not in slots:
@@ -305,7 +316,7 @@ def faults(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def drift(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Report the parts of each node that were compared with the pillar, and differ from it."""
+    """Report each part of a node's configuration that was found to differ from the pillar."""
     for where in status.drift:
         yield Problem("", f"{where} differs from the pillar", code="DRIFT")
 
@@ -332,7 +343,7 @@ def sick_hosts(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def units(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Report kvmha's failed systemd units: a dead watcher, a stopped timer, or a failed run."""
+    """Report kvmha's systemd units that have failed: dead daemons, stopped timers, failed runs."""
     for node, services in status.snapshot.each(Services).items():
         for unit, fault in services.failed_units.items():
             hint = f"{DEPLOY}; for the cause, on the node: journalctl -u {short(unit, 50)}"

@@ -37,7 +37,10 @@ class Gate:
 
     @property
     def needs(self) -> frozenset[Aspect]:
-        """The facts to query from the nodes; a validation also needs those about the guests."""
+        """The kinds of facts to query from the nodes for this gate's checks.
+
+        If ``is_validation`` is set, they include the facts about the guests' health.
+        """
         return needs_of(self.checks) | (guests.NEEDS if self.is_validation else frozenset())
 
     @property
@@ -51,7 +54,11 @@ class Gate:
         return replace(self, checks=tuple(it for it in self.checks if it != "examination"))
 
     def interval(self, spec: ClusterSpec) -> float:
-        """Return the polling interval in seconds; longer with many VMs, as polls slow starts."""
+        """Return the polling interval in seconds.
+
+        The interval grows with the number of VMs, because each poll slows down the VMs that are
+        starting. A gate with ``is_validation`` has a fixed interval.
+        """
         return 2 if self.is_validation else min(max(2, len(spec.vms) / 10), 15)
 
     def problems(self, spec: ClusterSpec, snapshot: Snapshot) -> tuple[Problem, ...]:
@@ -70,9 +77,10 @@ class Gate:
     def problems_among(
         self, spec: ClusterSpec, snapshot: Snapshot, names: Sequence[str]
     ) -> list[Problem]:
-        """Return the gate's problems on the nodes ``names`` only.
+        """Return the gate's problems, using only the facts from the nodes listed in ``names``.
 
-        Undeployed VMs are ignored, and so are absent nodes if all of ``names`` are members.
+        VMs that are not deployed yet are ignored. If all the listed nodes are cluster members, the
+        absence of other nodes is ignored too.
         """
         snapshot = replace(snapshot, nodes=tuple(map(snapshot.node, names)))
         expected = {NOT_DEPLOYED, *["NODE_AWAY"] * all(map(snapshot.is_member, names))}

@@ -45,9 +45,12 @@ def with_serial(spec: ClusterSpec) -> list[str]:
 def passes_monitor(snapshot: Snapshot, vm: str) -> bool:
     """Return True if Pacemaker checks the guest of ``vm``, and the last check passed.
 
-    False while the monitor's success proves nothing: during a start, which waits for the checks; in
-    maintenance, which suspends them and shows as unmanaged; while storage stalls; and while the
-    device that the check needs is only added at the next start.
+    The result is False whenever a successful monitor operation proves nothing about the guest:
+
+    * The VM is still starting. The start operation waits for the checks to pass.
+    * The VM is in maintenance, which suspends the checks. Pacemaker shows it as unmanaged.
+    * A host cannot reach its storage.
+    * The check needs a virtual device that the VM gets only at its next start.
     """
     resource = snapshot.resource_of(vm)
     pending = (line for it in snapshot.each(Restarts).values() for line in it.pending.get(vm, ()))
@@ -102,7 +105,10 @@ def verdict(spec: ClusterSpec, before: Snapshot, now: Snapshot, vm: str) -> str:
 
 
 def summary(spec: ClusterSpec, before: Snapshot, now: Snapshot) -> list[str]:
-    """Return a line for each VM with its host and guest health; group many in the same state."""
+    """Return a line for each VM, with its host and the health of its guest.
+
+    In a large cluster, many VMs with the same host and state share one line that counts them.
+    """
     places = now.places
     states = {
         vm: transition.text(vm).removeprefix(vm)
@@ -177,5 +183,8 @@ def _unread(snapshot: Snapshot, hosts: Iterable[str]) -> str:
 
 
 def power_cut(host: str, time: int) -> str:
-    """Return the message, to follow a VM's name, that ``host`` forced the VM off at ``time``."""
+    """Return the message that ``host`` forced a VM off at ``time``.
+
+    The message has no subject: the caller puts the VM's name in front of it.
+    """
     return f"did not shut down: its power was cut on {host} at {utc(time)}"

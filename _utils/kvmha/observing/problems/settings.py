@@ -1,4 +1,7 @@
-"""Checks for active settings that make a failure harmful: the status notes them, drills refuse."""
+"""Finds active settings that would make a failure of a node or disk harmful.
+
+The cluster's status lists such settings, and failure drills refuse to run while there are any.
+"""
 
 from __future__ import annotations
 
@@ -136,7 +139,11 @@ def _watchdog_problems(spec: ClusterSpec, watchdog: int, where: str) -> Iterator
 
 
 def _with_timeouts_in_force(spec: ClusterSpec, snapshot: Snapshot) -> ClusterSpec:
-    """Return ``spec`` with the timeouts of the slowest node and disk: fencing waits for those."""
+    """Return ``spec`` with its token and SBD watchdog timeouts raised to the longest ones in use.
+
+    The values come from the running nodes and the SBD disks. The longest ones count, because
+    fencing must wait for the slowest node and disk.
+    """
     running = (it.corosync_settings for it in snapshot.each(Settings).values())
     tokens = [span(it.token, MILLISECOND) for it in running if it]
     corosync = replace(spec.corosync, token=max([spec.corosync.token, *tokens]))

@@ -50,7 +50,7 @@ def disks(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def unreachable(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Yield the storage that storage-watch cannot read on a host, or has found damaged."""
+    """Report storage that kvmha's service storage-watch cannot read on a host, or found damaged."""
     for node, state in status.snapshot.each(Storage).items():
         for name, loss in state.unreachable.items():
             if loss.state == "damaged":
@@ -74,7 +74,11 @@ def failed_paths(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def fewer_paths(status: Status) -> Iterator[Problem]:
-    """Report multipath maps with fewer paths than on another host: dead paths leave a map later."""
+    """Report multipath maps that have fewer active paths than the same map on another host.
+
+    A dead path is removed from its map after a while, and then no longer shows as failed. Only the
+    comparison between hosts reveals that loss.
+    """
     nodes = status.snapshot.each(Redundancy)
     for node, maps in nodes.items():
         for wwid, item in maps.paths.items():
@@ -182,9 +186,10 @@ def _single_node_mounts(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Problem]:
-    """Report shared volumes that are inactive on a node in ``up``, and others not on exactly one.
+    """Report logical volumes that are not active where they should be.
 
-    A VM's exclusive volumes are skipped, because they are activated with the VM.
+    A shared volume must be active on every node in ``up``. An exclusive volume must be active on
+    exactly one node. A VM's exclusive volumes are skipped, because they are activated with the VM.
     """
     for volume in volumes(spec):
         if not (up and volume.present) or (not volume.shared and used_by_a_vm(spec, volume.name)):
@@ -203,7 +208,10 @@ def _volumes(spec: ClusterSpec, snapshot: Snapshot, up: set[str]) -> Iterator[Pr
 
 
 def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Report test files on a cluster filesystem that a node sees differently from their writer."""
+    """Report test files that one node wrote, and that another node lacks or reads differently.
+
+    Only cluster filesystems are compared.
+    """
     shared = {filesystem.name for filesystem in spec.storage.filesystems if filesystem.is_shared}
     nodes = {node: it.test_files for node, it in status.snapshot.each(Examination).items()}
     for reader, writer in itertools.permutations(nodes, 2):
@@ -218,7 +226,10 @@ def test_files(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
 
 
 def being_checked(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
-    """Report filesystems that are kept unmounted for fsck: a deployment would wait for them."""
+    """Report filesystems that are kept unmounted for fsck.
+
+    Without this report, a deployment would just wait for them to be mounted.
+    """
     held = {it.get("about") for it in status.snapshot.marks if it.get("code") == "CHECKING"}
     for name in (it.name for it in spec.storage.filesystems if it.resource in held):
         text = f"the check of filesystem {name} has not ended"

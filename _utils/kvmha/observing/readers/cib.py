@@ -1,4 +1,4 @@
-"""The readers of Pacemaker's configuration and of its scheduler."""
+"""Reads VM settings, manual overrides and scheduled actions from Pacemaker on this node."""
 
 from __future__ import annotations
 
@@ -26,9 +26,10 @@ from kvmha.stack.resources.transition import simulation
 
 
 def configuration(look: Look) -> Configuration:
-    """Read the monitored guests and the capacity for VMs from this host's copy of the CIB.
+    """Return which VMs have an active guest health check, and how much memory is there for VMs.
 
-    The pillar is not enough, because it may have changes that are not deployed.
+    This reads the host's copy of the CIB rather than relying on the pillar, which may have changes
+    that are not deployed.
     """
     scripts = {vm.name: monitor_path(look.spec, vm) for vm in look.spec.vms if vm.monitor}
     text = host.cib() if scripts else ""
@@ -42,8 +43,8 @@ def configuration(look: Look) -> Configuration:
 def schedule(look: Look, crm: Crm | Unknown) -> Schedule | Unknown:
     """Return the actions that Pacemaker has scheduled; empty unless this node is the DC.
 
-    crm_mon shows an action only once it has begun. While the DC is idle, this runs only one
-    program.
+    The actions come from a simulation of the scheduler, because crm_mon shows an action only once
+    it has begun. If crmadmin reports that the DC is idle, no further program is run.
     """
     if isinstance(crm, Unknown):
         return crm
@@ -62,10 +63,11 @@ def _scheduled(runner: Runner, dc: str, seconds: float) -> dict[str, Transition]
 
 
 def overrides(look: Look, crm: Crm | Unknown) -> Overrides | Unknown:
-    """Return the operators' manual overrides in the CIB, and the VMs that the pillar stops.
+    """Return the operators' manual overrides in the CIB, and the VMs that the pillar keeps stopped.
 
-    Empty unless this node is the DC. The desired CIB, which explains some overrides, is built only
-    if there are any.
+    The result is empty unless this node is the DC. A setting that looks like an override may come
+    from the pillar, so the desired CIB is built for comparison. That work is skipped if the CIB has
+    no such settings.
     """
     if isinstance(crm, Unknown):
         return crm

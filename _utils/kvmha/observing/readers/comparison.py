@@ -1,4 +1,4 @@
-"""The reader of a node's drift from the pillar."""
+"""Finds the differences (drift) between a node's actual configuration and the pillar."""
 
 from __future__ import annotations
 
@@ -14,7 +14,11 @@ from kvmha.stack.stages.steps import Kind, NodeStep
 
 
 def comparison(look: Look, crm: Crm | Unknown) -> Comparison:
-    """Return this node's drift from the pillar, by planning steps; cluster-wide ones on the DC."""
+    """Return the differences (drift) between this node's configuration and the pillar.
+
+    They are the changes that the deployment steps would make; nothing is applied. Steps that
+    concern the whole cluster are compared only if this node is the DC.
+    """
     is_dc = isinstance(crm, Crm) and crm.dc == look.here.node
     context = StepContext.of(look.here.minion)
     drift, errors = {}, {}

@@ -57,7 +57,10 @@ def figures(here: NodeContext) -> Figures:
 
 
 def _last_events() -> tuple[Entry, ...]:
-    """Return last month's latest events, without successful scheduled runs, which are too many."""
+    """Return the newest entries of this node's history, going back at most one month.
+
+    Successful runs of scheduled commands are left out, because there are too many of them.
+    """
     entries = node_history.read(Query(since=time.time() - _MONTH))
     return tuple(it for it in entries if (it.user, it.outcome) != (SCHEDULE.user, DONE))[-EVENTS:]
 

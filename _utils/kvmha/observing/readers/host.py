@@ -1,4 +1,4 @@
-"""What a deployment wants to know of this host before it begins, read without a program."""
+"""Collects facts about this host for the checks before a deployment, without running a program."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _DOMAINS = "/run/libvirt/qemu"  # libvirt keeps a file NAME.xml of each domain w
 
 
 def facts(spec: ClusterSpec) -> dict[str, Any]:
-    """Return what a preflight wants to know of this host, see ``deployment.preflight``."""
+    """Return this host's facts for the checks before a deployment: see ``deployment.preflight``."""
     sbd = spec.fencing.sbd
     over_links = spec.storage.uses_dlm and len(spec.nodes[0].links) > 1
     links = [address for node in spec.nodes for address in node.links]
@@ -60,16 +60,20 @@ def _leases(spec: ClusterSpec) -> dict[str, bool]:
 
 
 def _open_volumes(spec: ClusterSpec) -> dict[str, str]:
-    """Return the users of each logical volume that the pillar removes, by its path."""
+    """Return the logical volumes that the pillar removes, but that are still in use on this host.
+
+    The result maps each volume's device path to a description of its use.
+    """
     paths = (volumes.path(it.name) for it in volumes.volumes(spec) if not it.present)
     return {path: use for path in paths if (use := opener(path) or blockdev.in_use(path))}
 
 
 def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:
-    """Return what is wrong with the mount points that are not in use.
+    """Return the problems of the pillar's mount points on which nothing is mounted yet.
 
-    ``linked`` has the real path of each that is behind a symlink. ``hidden`` has a local file below
-    each that is new to this host.
+    The key ``linked`` maps each mount point whose path contains a symlink to its real path. The key
+    ``hidden`` maps a mount point to one local file that the mount would hide. It covers only mount
+    points that are not in this host's CIB yet.
     """
     linked, hidden = {}, {}
     for mount in {item.mount for item in spec.storage.filesystems} - set(host.mounts()):
@@ -82,7 +86,7 @@ def _mount_points(spec: ClusterSpec) -> dict[str, dict[str, str]]:
 
 
 def in_use() -> list[str]:
-    """Return what shows that this host was in use before, as sentences; empty for a new one."""
+    """Return a sentence for each sign that this host is not new: Pacemaker has run, or VMs run."""
     signs = ["Pacemaker has run there before"] if host.was_node() else []
     signs += [f"{path.stem} runs there" for path in sorted(Path(_DOMAINS).glob("*.xml"))]
     return signs + [
@@ -91,7 +95,12 @@ def in_use() -> list[str]:
 
 
 def disks(spec: ClusterSpec) -> dict[str, Any]:
-    """Return ``devices`` of ``spec`` as seen here, what is ``pending``, and our ``initiator``."""
+    """Return the state of the pillar's shared disks on this host.
+
+    The key ``devices`` maps each disk's path to a description of the device there. ``pending``
+    lists the iSCSI logins and multipath aliases that are still missing. ``initiator`` is this
+    host's iSCSI initiator name, or None if the pillar has no iSCSI targets.
+    """
     return {
         "devices": {path: identity.device(path) for path in devices.paths(spec)},
         "pending": [*iscsi.pending(spec), *_unnamed(spec)],
@@ -100,20 +109,23 @@ def disks(spec: ClusterSpec) -> dict[str, Any]:
 
 
 def disks_missing(spec: ClusterSpec) -> list[str]:
-    """Return why disks of ``spec`` cannot be used on this host yet; nothing when all are there."""
+    """Return a reason for each disk of ``spec`` that cannot be used on this host yet."""
     kinds = {path: identity.device(path)["kind"] for path in devices.paths(spec)}
     absent = [f"{path}: {kind}" for path, kind in kinds.items() if kind != "block"]
     return [*absent, *map(str, single_paths(spec))]
 
 
 def disks_awaited(spec: ClusterSpec) -> list[str]:
-    """Return the disks that are missing while a login, or a name of multipath, is to come."""
+    """Return the paths of missing disks that may still appear on this host.
+
+    The result is empty unless an iSCSI login or a multipath alias has yet to be set up.
+    """
     if not (iscsi.pending(spec) or _unnamed(spec)):
         return []
     return [path for path in devices.paths(spec) if identity.device(path)["kind"] == "missing"]
 
 
 def _unnamed(spec: ClusterSpec) -> list[str]:
-    """Return the names that multipath has not given to their disks."""
+    """Return the pillar's multipath aliases that do not exist below /dev/mapper yet."""
     names = (f"/dev/mapper/{alias.name}" for alias in spec.storage.multipath.aliases if alias.name)
     return [f"multipath:{name}" for name in names if identity.device(name)["kind"] == "missing"]

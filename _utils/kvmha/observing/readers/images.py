@@ -14,5 +14,5 @@ def moves(look: Look) -> Moves:
 
 
 def catalogues(look: Look) -> Catalogues:
-    """Return the snapshot usage of each VM that has snapshots."""
+    """Return each VM's snapshots and the disk space that they use; omit VMs without snapshots."""
     return Catalogues(files_catalogues.usages(look.spec))
