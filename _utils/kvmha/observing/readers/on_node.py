@@ -36,12 +36,16 @@ def observe(
 ) -> ObservedNode:
     """Collect the requested groups of facts (``aspects``) about this node.
 
-    An aspect that fails, or takes longer than ``seconds`` (default: ``deadlines.check``), is
-    ``Unknown``. With ``vms``, no files of other VMs are read. ``settle`` is how long to wait first
-    for a start, stop or migration to finish. With ``planned``, the VMs' pending changes are those
-    that a deployment would leave. ``all_drift`` includes the slow comparisons with the pillar.
-    ``usage`` measures the VMs' usage. Nothing is written except those measurements, and a missing
-    test block.
+    An aspect is ``Unknown`` if reading it fails, or takes longer than ``seconds`` (default:
+    ``deadlines.check``). If ``vms`` is given, only the files of those VMs are read. ``settle`` is
+    the number of seconds to wait first for a start, stop or migration to finish.
+
+    If ``planned`` is set, each VM's pending changes are those that would still be pending after a
+    deployment. ``all_drift`` adds the slow comparisons with the pillar. ``usage`` measures the VMs'
+    resource usage.
+
+    Only two things are written: the usage measurements and, if it is missing, the block of data
+    that is read to test a filesystem.
     """
     node, differs = _as_node(here) if isinstance(here, Minion) else (here, "")
     spec = node.cluster

@@ -96,7 +96,11 @@ def _node(status: Status, node: ObservedNode) -> tuple[str, ...]:
 
 
 def _state(status: Status, node: ObservedNode) -> str:
-    """Return a node's state as seen by its DC, else by itself, else by a node with quorum."""
+    """Return the state of ``node`` as text, such as "online" or "stopped".
+
+    Pacemaker's view is taken from a DC that sees the node online. Without such a DC, the node's own
+    view is used, and failing that, the view of a node with quorum.
+    """
     snapshot, own = status.snapshot, known(node.crm)
     if node.name in snapshot.out_of_service:
         return _OUT
@@ -241,7 +245,10 @@ def _places(status: Status) -> list[str]:
 
 
 def _backups(status: Status) -> list[str]:
-    """Return a table of each VM's last good backup and boot test; of many VMs, only the oldest."""
+    """Return a table with the age of each VM's last good backup and last good boot test.
+
+    If there are many VMs, only those with the oldest backups are listed.
+    """
     now, found = (
         status.snapshot.time,
         map(status.snapshot.backups_of, (vm.name for vm in status.vms)),

@@ -28,10 +28,10 @@ _DRILLS = {"lose_link": "Loss of a link", "lose_san": "Loss of the SAN"}
 
 @immutable
 class Check:
-    """One check of the acceptance test: the function ``act``, and its preview in ``plan``.
+    """One check of the acceptance test. ``act`` runs the check, and ``plan`` is its preview.
 
-    If ``skip`` holds a reason, the check is not run. If a check with ``is_basic`` fails, only the
-    clean-up runs after it.
+    If ``skip`` holds a reason, the check is not run. If ``is_basic`` is set and the check fails,
+    only the clean-up runs after it.
     """
 
     name: str
@@ -133,7 +133,8 @@ def _checks_with_vm(job: Job) -> Iterator[Check]:
 def _fault_plan(job: Job, name: str, text: str) -> Plan:
     """Return the preview of a check that may fence a host, with the impact on every VM.
 
-    Each fencing moves VMs, so the change names no single VM, and needs the permission for all.
+    Each fencing moves VMs, so any VM may be on the next host that is fenced. The planned change
+    therefore names no single VM, and needs permission to restart all VMs.
     """
     pins = job.cluster.pins
     impact = (

@@ -40,7 +40,10 @@ class Disguise:
         vms: Iterable[str],
         others: Iterable[str],
     ) -> Disguise:
-        """Build the anonymizer from the pillar, the running ``vms``, and ``others``: more names."""
+        """Build the anonymizer from the names in the pillar and the names of the running ``vms``.
+
+        ``others`` holds further names to remove from error messages, such as the master's ID.
+        """
         names = dict(names_of(spec))
         unlisted = sorted(set(vms) - {*names, NAME})
         names |= {vm: f"VM{number}" for number, vm in enumerate(unlisted, len(spec.vms) + 1)}

@@ -48,7 +48,10 @@ class Interrupted(Exception):
 
 @immutable
 class Found:
-    """The measurements of one check, or its ``error``. A failed drill has ``downtimes``, too."""
+    """The outcome of one check: its measurements, or an ``error`` if it failed.
+
+    A failed drill has both an ``error`` and the measured ``downtimes``.
+    """
 
     detail: str = ""
     downtimes: Mapping[str, float] = field(default_factory=dict)

@@ -66,7 +66,10 @@ def apply(
 
 
 def _check(trial: Trial, left: Plan, *, test: bool) -> None:
-    """Refuse a preview if the first check would fail, unless an earlier run needs cleanup."""
+    """In a preview, raise Refused if the first check (healthy cluster, empty plan) would fail.
+
+    ``left`` is the plan that cleans up after an earlier run. If it has changes, nothing is refused.
+    """
     if test and not left and (problems := checks.plan_problems(trial.plain())):
         refuse(["The first check would fail, and no other would run:", *problems])
 

@@ -43,7 +43,10 @@ class Denial:
 
 @immutable
 class Audit:
-    """The ``denials`` on one host; ``state`` is the mode of SELinux, or why they are unknown."""
+    """The SELinux denials on one host.
+
+    ``state`` is the SELinux mode, or the reason why the denials could not be read.
+    """
 
     state: str
     denials: tuple[Denial, ...] = ()
@@ -55,8 +58,8 @@ class AcceptanceRecord:
     """The saved state of one acceptance test, which later runs can continue.
 
     ``pillar`` is the digest of the tested pillar. ``maintenance`` is the host that the test has
-    taken out of service, and ``restarts`` are the VMs that this restarts. ``has_backups`` is set
-    from just before the first backup until the backups are deleted.
+    taken out of service. ``restarts`` lists the VMs that restart because of that maintenance.
+    ``has_backups`` is set from just before the first backup until the backups are deleted.
     """
 
     cluster: str

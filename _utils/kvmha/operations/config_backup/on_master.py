@@ -77,10 +77,12 @@ def fetch_key(nodes: Nodes, node: str) -> bytes:
 
 
 def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
-    """Take a configuration backup; return its name as ``backup``, and read errors as ``problems``.
+    """Take a configuration backup, and return its name under the key ``backup``.
 
-    If nothing has changed, the name is that of the last backup, with a ``note``. Hosts that never
-    were a cluster get no backup. ``prune`` deletes the oldest backups beyond the configured number.
+    The key ``problems`` lists the errors from reading the configuration. If nothing has changed, no
+    new backup is stored: the last backup's name is returned, with a ``note``. Hosts that have never
+    formed a cluster get no backup. If ``prune`` is set, the oldest backups beyond the configured
+    number are deleted.
     """
     store = store_of(master)
     objects, gaps = collect(master, store.keys)
@@ -96,8 +98,8 @@ def take(master: Master, reason: str = "on request", *, prune: bool = True) -> d
 def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
     """Take a configuration backup before or after a job; return notes on unreadable objects.
 
-    These do not stop the job, since it may be the repair. A master that cannot write the backup
-    does stop it, with OSError.
+    An unreadable object does not stop the job, because the job may be meant to repair that object.
+    If the master cannot write the backup, OSError is raised, which does stop the job.
     """
     try:
         taken = take(master, reason, prune=prune)

@@ -71,7 +71,11 @@ class NodeConfig:
 
 @immutable
 class Collected:
-    """A node's ``objects``, the ``errors`` of unreadable ones, and whether its CIB is ``live``."""
+    """One node's part of a configuration backup.
+
+    ``objects`` maps each object's name to its text. ``errors`` has the error for each object that
+    could not be read. ``live`` is True if the CIB came from a running Pacemaker.
+    """
 
     objects: dict[str, str]
     errors: dict[str, str]

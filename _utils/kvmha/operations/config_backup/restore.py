@@ -125,10 +125,11 @@ def apply(
 
 
 def _with_generation(name: str, text: str, current: str | None, *, renews: bool = False) -> str:
-    """Return the backup's domain XML ``text`` with the VM's ``current`` generation ID.
+    """Return the backed-up domain XML ``text`` with the generation ID that the VM has now.
 
-    The VM keeps its disks, so it keeps its ID too. If the ID is lost, ``renews`` generates a new
-    one. Other objects are returned unchanged.
+    A configuration restore does not change the VM's disks, so the ID must not change either. The ID
+    is taken from ``current``, the present domain XML. If none is found there and ``renews`` is set,
+    a new ID is generated. If the object ``name`` is not a domain, ``text`` is returned unchanged.
     """
     if backup.kind_of(name) != "domain" or "<genid>" not in text:
         return text
@@ -143,7 +144,8 @@ def _with_generation(name: str, text: str, current: str | None, *, renews: bool 
 def _busy(folder: Path, *texts: str) -> str:
     """Return why the VM's domain XML must not be replaced, or "".
 
-    With a restored XML, the VM could start from partly written disks.
+    Another operation on the VM may be running, or a restore of the VM may be unfinished. Replacing
+    the XML could then let the VM start from partly written disks.
     """
     if is_blocking(job := holder(str(folder))):
         return f"the VM is busy with {job}"
@@ -289,7 +291,8 @@ def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> 
 def _refuse_missing_sbd_agent(here: NodeConfig, restored: Any, current: Any) -> None:
     """Refuse a backup that fences with external/sbd if this platform lacks that agent.
 
-    Platforms with fence_sbd, such as SLES 16, do not have it, so no host could be fenced.
+    Platforms that use fence_sbd, such as SLES 16, do not ship external/sbd. After such a restore,
+    no host could be fenced.
     """
     saved, in_use = ({it.get("type") for it in setup.resources_in(c)} for c in (restored, current))
     if here.fencing_agent == "fence_sbd" and "external/sbd" in saved - in_use:
@@ -336,9 +339,10 @@ def _is_erased(root: Any) -> bool:
 def _clean_up(runner: Runner) -> str:
     """Clear the failures of orphaned resources; return a message while some are still stopping.
 
-    Pacemaker stops orphans in no order, so DLM's stop fails while a filesystem is mounted. Once the
-    fence device is restored, that failure would get each such host fenced. Without a watchdog,
-    Pacemaker stops no orphans.
+    Erasing the CIB turns all running resources into orphans. Pacemaker stops orphans in no
+    particular order, so stopping DLM fails while a filesystem is still mounted. Once the restore
+    brings the fence device back, each host with such a failure would be fenced. In a cluster
+    without a watchdog, Pacemaker does not stop the orphans at all.
     """
     runner.run(["crm_resource", "--cleanup"], timeout=120)
     text = pacemaker.require_cib(runner)

@@ -76,7 +76,8 @@ class Store:
         """Save ``objects`` as a new backup unless they equal the last; return the backup's name.
 
         Only the newest ``keep`` backups are kept; None keeps all. A backup that a wrong clock has
-        dated far ahead is ignored, or all later names would have to follow it.
+        dated far in the future is ignored. Names are timestamps and must increase, so every later
+        backup would otherwise get a future date too.
         """
         with authkey.alone(self.folder.parents[2], owner=self.owner):
             names = [name for name in self.names() if _time_of(name) < time.time() + _SKEW]

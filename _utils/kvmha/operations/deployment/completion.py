@@ -28,7 +28,8 @@ _MOST = 3  # addresses that a line names
 def left(master: Master) -> tuple[list[str], list[str]]:
     """Plan again at the end of a deployment; return lines for unapplied changes, and notes.
 
-    If the cluster has problems at this point, the validation is scheduled too.
+    If the cluster has problems at this point, the deployment's validation step is marked to run,
+    even if the original plan would have skipped it.
     """
     pillar, cluster = master.cluster(None)
     decided = decisions(master.run)
@@ -59,9 +60,10 @@ def left(master: Master) -> tuple[list[str], list[str]]:
 
 
 def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:
-    """Yield a problem for each step with unreported changes that cannot be planned again.
+    """Yield a problem for each step whose planned changes cannot be confirmed.
 
-    A node that does not respond is left to the validation.
+    That is the case if no node has reported making the changes, and planning the step again has
+    failed. Nodes that do not respond are skipped, because the validation step reports them.
     """
     errors = {it.place: it.message for it in seen.failures if seen.snapshot.node(it.place).answered}
     leader, unreported = cluster_plan.chosen(seen.answers), decisions(master.run).unreported

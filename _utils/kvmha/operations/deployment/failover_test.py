@@ -28,8 +28,8 @@ from kvmha.stack.history import failover_result
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan a deployment's failover test: the host to fence, and the VMs that this interrupts.
 
-    The plan is empty unless this same run has found the hosts unused. Regardless of the pillar, a
-    deployment interrupts nothing that may be in production.
+    The plan is empty unless this deployment has itself found that the hosts were not yet in use.
+    Even if the pillar asks for the test, it must not interrupt VMs that may be in production.
     """
     job = Job.of(master, spec)
     return of_snapshot(master, job.cluster, job.snapshot, deploying=True).to_dict()
@@ -125,7 +125,10 @@ def of_snapshot(
 
 
 def _objections(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> tuple[str, ...]:
-    """Return the reasons why a deployment skips the failover test; outdated results first."""
+    """Return the reasons why a deployment skips the failover test; empty if the test may run.
+
+    Warnings about outdated results of earlier tests come first.
+    """
     if unread := snapshot.unknown(
         Aspect.FAILOVERS, (it.name for it in snapshot.nodes if it.answered)
     ):

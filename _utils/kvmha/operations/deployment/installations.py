@@ -27,7 +27,8 @@ from kvmha.stack.vms.domain.desired_installer import task_changes
 def deferred(master: Master, cluster: ClusterSpec, snapshot: Snapshot) -> list[Vm]:
     """Return the new VMs whose installation is left to the last step, or to another run.
 
-    In a new cluster, the VMs of tiers and of the failover test are needed earlier.
+    In a new cluster, VMs that belong to a tier and the VM of the failover test are normally not
+    deferred. The deployment needs them before its last step.
     """
     planned, busy = _planned(master), snapshot.installing
     proven = vm_to_prove(cluster) if cluster.validate.failover else ""

@@ -68,9 +68,11 @@ def plan(
 ) -> dict[str, Any]:
     """Return the changes of a deployment: see ``kvmha.operations.plans.preview.of_plan``.
 
-    ``allow`` is the run's own permission. Nodes get the master's modules; nothing else is changed.
-    A dead host would rejoin without the changes, so only a preview may set ``skip_dead`` to ignore
-    it.
+    ``allow`` is the disruption that the user permits for this run. The master's Salt modules are
+    synchronized to the nodes; nothing else is changed.
+
+    ``skip_dead`` leaves dead hosts out of the plan. Only a preview may set it, because after a real
+    deployment such a host would rejoin without the changes.
     """
     if allow:
         master = replace(master, pillar={**master.pillar, "kvmha_allow": allow})
@@ -285,8 +287,9 @@ def _continuation(job: Job, rest: Plan, problems: Sequence[Problem]) -> dict[str
 def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the deployment, and return a Salt state result that lists the planned changes.
 
-    For a cluster with problems the health checks run even without changes, and wait for actions
-    that are under way. Outside of test mode the cluster is locked first.
+    If the cluster has problems, the result shows a change even when the plan is empty. That makes
+    the deployment run its health checks, which wait for actions that are under way. Outside of test
+    mode, the cluster is locked first.
     """
     if not master.opts["test"]:
         lock.acquire(master, master.cluster(spec)[1], "a deployment")
@@ -323,9 +326,10 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
 
 @dataclass
 class _MasterPlans:
-    """The implementation of ``MasterPlanner``; it also collects the steps' problems and notes.
+    """The planner of the master's own deployment steps; it implements ``MasterPlanner``.
 
-    ``of_nodes`` are the plans of the nodes' steps, by ID.
+    It also collects the problems and notes of those steps. ``of_nodes`` maps the ID of each step
+    that runs on the nodes to the plans for that step.
     """
 
     job: Job
@@ -408,7 +412,11 @@ class _MasterPlans:
         return Part({who: plan})
 
     def _keys(self, make: Callable[[], Plan]) -> Part:
-        """Plan a step that distributes keys; the nodes' part is unknown until they have them."""
+        """Plan a step that distributes keys to the nodes.
+
+        The nodes cannot plan their resulting changes before they have the keys. If the step has
+        changes or notes, ``later`` therefore records that the deployment's plan is incomplete.
+        """
         part = self._part(make, _MASTER)
         if part.changes or part.notes:
             self.later[:] = ["the keys that the master distributes to the nodes"]

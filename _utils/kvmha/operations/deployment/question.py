@@ -20,7 +20,8 @@ def ask(
 ) -> dict[str, Any]:
     """Show the plan and ask the user; return the ``allow`` to deploy it with, or raise Refused.
 
-    A given ``allow`` is never widened. If no orchestration is needed, ``text`` is the result.
+    If the caller passes an ``allow``, it is never widened. If the orchestration need not run, the
+    result also has the key ``text``, with the final output for the user.
     """
     cluster, user = master.cluster(spec)[1], attendant.current()
     lock.acquire(master, cluster, "a deployment")

@@ -39,7 +39,11 @@ def recognise(master: Master, cluster: ClusterSpec, seen: Survey) -> tuple[Surve
 
 
 def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
-    """Return True if a host finds no filesystem on the disks: a new cluster reuses the name."""
+    """Return True if some host finds none of the pillar's filesystems on the disks.
+
+    The cluster is then a new one that only reuses an old cluster's name. The result is always False
+    if the pillar has volume groups.
+    """
     formats = [it for it in steps(cluster) if it.kind is Kind.FILESYSTEM]
     return not cluster.storage.volume_groups and any(
         all(Action.CREATE in {c.action for c in answer.of(it).plan.changes} for it in formats)
@@ -49,7 +53,11 @@ def _is_blank(cluster: ClusterSpec, seen: Survey) -> bool:
 
 
 def _postpone_storage_steps(cluster: ClusterSpec, answer: Answer) -> Answer:
-    """Postpone the plans for volumes and VMs, which a bare host cannot see and would create."""
+    """Return ``answer`` with the steps that need shared storage marked to be planned later.
+
+    A freshly installed host cannot see the existing volumes and VMs yet, so it would plan to create
+    them.
+    """
     guesses = (
         it.id for it in steps(cluster) if _needs_shared_storage(it) and not answer.of(it).is_refused
     )
@@ -62,7 +70,10 @@ def _needs_shared_storage(step: NodeStep) -> bool:
 
 
 def _unwanted_starts(master: Master, cluster: ClusterSpec) -> list[Problem]:
-    """Return a problem for each VM that was stopped only in the lost CIB, and would start."""
+    """Return a problem for each deliberately stopped VM that the deployment would start.
+
+    Such a VM is stopped in the CIB of the last configuration backup, but not in the pillar.
+    """
     store = store_of(master, cluster)
     last = store.names()[-1]
     try:

@@ -49,7 +49,11 @@ class Action:
 
     @property
     def effect(self) -> str:
-        """The fault's effect on the node: CUTS (links are cut), LOST, MAYBE (lost) or NOTHING."""
+        """The fault's effect on the node, as one of four constants.
+
+        CUTS means that cluster links are cut. LOST means that the node goes down, and MAYBE that it
+        may go down. NOTHING means that the membership is not affected.
+        """
         if self.cuts:
             return CUTS
         if self.label in _LOST or not self.answered:
@@ -118,7 +122,8 @@ def node_of(text: str, spec: ClusterSpec, snapshot: Snapshot) -> str:
 def vm_of(text: str, spec: ClusterSpec) -> str:
     """Return the name of the VM that ``text`` selects, by name or by position (from 1).
 
-    ``migrating`` is the first VM that migrates live, ``block`` the first with a block device.
+    Two keywords are accepted too. ``migrating`` selects the first VM that can migrate live, and
+    ``block`` selects the first VM with a block device.
     """
     names = [vm.name for vm in spec.vms]
     if text in names:
@@ -149,7 +154,7 @@ def following(
 
 
 def outcomes(rules: Rules, standing: Standing) -> tuple[Outcome, ...]:
-    """Return the possible partitions and fenced nodes while the faults ``standing`` are active."""
+    """Return the possible partitions and fenced nodes, given the active faults in ``standing``."""
     alive = tuple(name for name in rules.votes if name not in standing.lost)
     return quorum.predict(rules, Graph(alive, standing.cuts), standing.before)
 

@@ -176,7 +176,8 @@ class Run:
     def _inject_everywhere(self, fault: str) -> None:
         """Inject ``fault`` on all nodes; if one is late, raise KvmhaError, which ends the drill.
 
-        A node that still reaches the disks could have others fenced after the storage timeout.
+        The fault must reach all nodes at about the same time. If one node could still reach the
+        disks after the storage timeout, it could have the other nodes fenced.
         """
         limits = self.setting.timing
         seconds = limits.storage_loss / 2 if fault == ARRAY_HANG else limits.join
@@ -206,10 +207,10 @@ class Run:
     def _watch(
         self, missing: Callable[[], str], limit: float, has_failed: Callable[[], bool] = bool
     ) -> str:
-        """Poll until ``missing`` returns "" or ``limit`` seconds pass; return its last result.
+        """Poll until ``missing()`` returns "" or ``limit`` seconds pass; return its last result.
 
-        It also ends once the step ``has_failed``. Raises _InvariantBroken at the first snapshot
-        that breaks an invariant.
+        Polling also ends as soon as ``has_failed()`` returns True. Raises _InvariantBroken at the
+        first snapshot that breaks an invariant.
         """
         began, next_line = self.backend.clock(), _REMINDER
         while True:
@@ -288,7 +289,10 @@ class Run:
         self.backend.say(f"{verdict}; {'NOT healed' if problems else 'healed'}")
 
     def _heal_despite_signal(self) -> list[str]:
-        """Heal the nodes, and start over if a signal interrupts that; only the first one can."""
+        """Remove the faults from all nodes, and start over if a signal interrupts that.
+
+        One retry is enough, because only the first signal raises KeyboardInterrupt.
+        """
         try:
             return self._heal_nodes()
         except KeyboardInterrupt:

@@ -72,9 +72,9 @@ class Setting:
 class Expectations:
     """Compares successive snapshots with the predicted ``outcomes`` of one drill step.
 
-    ``places`` are the hosts of the VMs before the step, ``healed`` the faults that it removes.
-    ``earlier`` are the snapshots of the previous step. ``failures`` are forbidden events that have
-    happened, and that waiting cannot undo.
+    ``places`` maps each VM to its host before the step. ``healed`` holds the faults that the step
+    removes, and ``earlier`` holds the snapshots of the previous step. ``failures`` collects the
+    forbidden events that have happened; further waiting cannot undo them.
     """
 
     def __init__(
@@ -165,7 +165,11 @@ class Expectations:
         return [name for name in sorted(self.down) if not snapshot.node(name).answered]
 
     def _spared(self) -> str:
-        """Return a note that an array fault disrupted nothing; assumes no ``_disruptions``."""
+        """Return a note that a fault of the storage array disrupted nothing; "" for other faults.
+
+        The caller must already know that ``_disruptions`` found none. The note is also empty if the
+        drill runs without fencing.
+        """
         if self._fault in ARRAY_FAULTS and self._setting.fencing:
             return "no node was fenced, and no VM was stopped or moved"
         return ""
@@ -248,9 +252,10 @@ class Expectations:
         yield from self._waited_for_host(action, snapshots)
 
     def _waited_for_host(self, action: Action, snapshots: Sequence[Snapshot]) -> list[str]:
-        """Return a problem if no VM of a lost host has run elsewhere, though the rest had quorum.
+        """Return a problem if no VM of a lost host failed over, though the other hosts had quorum.
 
-        One is enough: those that start later may well start on the host when it is back.
+        One VM that failed over is enough. VMs that start later may rightly start on their original
+        host, if that host has rejoined by then.
         """
         node, vms = action.node, affected(self._setting.spec, action, self._places)
         can_take_over = any(
@@ -314,7 +319,10 @@ class Expectations:
 
 
 def affected(spec: ClusterSpec, action: Action, places: Mapping[str, str]) -> list[str]:
-    """Return the VMs that must leave the action's node; for one lost disk, only its users."""
+    """Return the VMs that must leave the node that ``action`` hits.
+
+    If the fault is the loss of a single disk, only the VMs that use that disk must leave.
+    """
     vms = [vm for vm, host in places.items() if host == action.node and vm not in spec.pins]
     if action.fault != "vm_disk_loss":
         return vms

@@ -46,11 +46,15 @@ _UNWRITTEN = 35.0
 class Terms:
     """The objects that the invariants check, and their time limits in seconds.
 
-    ``shared`` maps each disk to the VMs that write to it. ``persistent`` are the VMs with a serial
-    heartbeat, whose log is on shared storage and survives them. ``grace`` is the time from the loss
-    of quorum until all resources must be stopped, and ``fencing`` until a lost node must be off; 0
-    means no limit. ``both`` is two_node: both nodes have quorum until one has fenced the other
-    (votequorum(5)). ``migrations`` maps VMs that migrate live to the time that this may take.
+    ``shared`` maps each disk to the VMs that write to it. ``persistent`` lists the VMs that write a
+    heartbeat to a serial log on shared storage, where the log outlives the VM's process.
+    ``migrations`` maps each VM that migrates live to the time that a migration may take.
+
+    ``grace`` is the time from the loss of quorum until all resources must be stopped. ``fencing``
+    is the time from the loss of quorum until the node must be fenced. For either, 0 means no limit.
+
+    ``both`` is True if corosync's two_node option is on. After a split, both nodes then have quorum
+    until one has fenced the other (votequorum(5)).
     """
 
     vms: tuple[str, ...] = ()
@@ -175,9 +179,10 @@ def _forbidden(
 ) -> Iterator[str]:
     """Yield the resources that ``node`` must not be running ``spent`` seconds after losing quorum.
 
-    Sources: Pacemaker Explained, "no-quorum-policy": stop and demote stop what has no role;
-    freeze starts nothing, and keeps what runs; suicide and fence reset the node; ignore allows
-    all. Without corosync there is no policy: the others fence the node.
+    The rules follow "no-quorum-policy" in Pacemaker Explained. ``stop`` and ``demote`` stop all
+    resources that are not promotable. ``freeze`` keeps the running resources, but starts no others.
+    ``suicide`` and ``fence`` reset the node. ``ignore`` allows everything. If corosync is down on
+    the node, no policy applies, and the other nodes fence it.
     """
     runs = _runs(terms, node)
     policy = terms.policy.lower()
@@ -230,8 +235,9 @@ def _is_migrating(
 ) -> bool:
     """Return True if a live migration explains the processes of ``vm`` on ``hosts``.
 
-    Then there are two, for a limited time, and libvirt keeps one of them paused. That has to be
-    assumed of a libvirt that is too busy to respond.
+    During a live migration the VM has two processes for a limited time, and libvirt keeps one of
+    them paused. If libvirt on a host is too busy to respond, the process there is assumed to be
+    paused.
     """
     if vm not in terms.migrations or len(hosts) > 2:
         return False

@@ -76,9 +76,12 @@ def run(
 ) -> dict[str, Any]:
     """Run the drill ``name``; return its ``record`` (see ``drills.record``) and the file ``path``.
 
-    ``silent`` replaces ``deadlines.check``. ``allow`` is a limit, and never replaces ``confirm``.
-    With ``test``, or after a refusal, nothing is touched: see ``plan`` and ``problems``.
-    Without ``drift``, the caller has compared the cluster with the pillar.
+    ``silent`` is the number of seconds that a node has to respond (default: ``deadlines.check``).
+    ``allow`` limits the disruption that the drill may cause; ``confirm`` is needed even so. Set
+    ``drift`` to False if the caller has already compared the cluster with the pillar.
+
+    If ``test`` is set or the drill is refused, the cluster is not touched. The result then has only
+    the keys ``plan`` and ``problems``.
     """
     pillar, cluster = master.cluster(spec)
     drill = scenarios.all_of(cluster).get(name)
@@ -206,7 +209,10 @@ def _unlabelled(nodes: Nodes, setting: Setting) -> list[str]:
 
 
 def _unsupported_faults(nodes: Nodes, setting: Setting, snapshot: Snapshot) -> list[str]:
-    """Return why nodes cannot inject the drill's storage faults; only they know their disks."""
+    """Return the reasons why nodes cannot inject the drill's storage faults.
+
+    The nodes themselves are asked, because the master does not know how their disks are attached.
+    """
     problems = []
     for action in (step.action for step in preflight.planned(setting, snapshot)):
         if action and action.fault in (*actions.STORAGE_LOSS, ARRAY_HANG):

@@ -108,7 +108,10 @@ def _suspensions(crm: Crm) -> Iterator[str]:
 
 
 def disruption(setting: Setting, snapshot: Snapshot) -> Plan:
-    """Return the interruptions of the drill as one change, for ``allow``."""
+    """Return a plan with all of the drill's interruptions as a single change.
+
+    The caller checks this plan against the disruption that the user has allowed.
+    """
     if not (lines := interrupted(setting, snapshot, planned(setting, snapshot))):
         return Plan()
     level = Disruption.RESOURCE_RESTART if setting.fencing else Disruption.CLUSTER_STOP

@@ -40,8 +40,8 @@ class StepRecord:
 class Breach:
     """A violation of an invariant, ``at`` seconds after the drill began, with its ``evidence``.
 
-    ``about`` are the nodes, VMs or disks involved. They identify the same breach in later
-    snapshots.
+    ``about`` lists the nodes, VMs or disks involved. These names identify the same violation in
+    later snapshots.
     """
 
     invariant: str

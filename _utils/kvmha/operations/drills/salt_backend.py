@@ -20,7 +20,10 @@ _MOVE = "migrate"  # done by Pacemaker, not by a fault on a node
 
 
 def for_all(_answers: object) -> Mapping[str, Wait]:
-    """Shorten no node's timeout: one that has left the cluster may be up and have a fault."""
+    """Return no shortened timeouts, so that a call waits the full time for every node.
+
+    A node that has left the cluster may still be up, and may still have an injected fault.
+    """
     return {}
 
 
@@ -28,9 +31,11 @@ def for_all(_answers: object) -> Mapping[str, Wait]:
 class OverSalt:
     """The drill ``Backend`` for a real cluster, which calls the nodes through Salt.
 
-    ``drill`` is the record's ID, and ``poll`` takes a snapshot. A call waits for a busy node as any
-    command does. A node that did not respond to the last poll, or that a fault may take down, gets
-    only the timeout of a check: a longer wait would distort the measured times.
+    ``drill`` is the ID of the drill's record, and ``poll`` takes a snapshot.
+
+    A call normally waits for a busy node as long as other kvmha commands do. The shorter timeout
+    ``deadlines.check`` applies to a node that did not respond to the last poll, or that a fault may
+    take down. A longer wait for such a node would distort the measured times.
     """
 
     drill: str

@@ -62,10 +62,12 @@ class Timing:
     storage_failover: float
 
     def patience(self, action: Action | None, healed: Sequence[Action] = ()) -> float:
-        """Return the seconds after which a fault, or the healing of some, shows its effect.
+        """Return the seconds that a step needs to show its effect.
 
-        A lost member, or a killed or moved VM, shows quickly. Lost disks and daemons show only when
-        a monitor runs. When an array returns, the last host to notice must not be fenced.
+        The step either injects ``action``, or removes the faults in ``healed``. The loss of a
+        member, or a killed or moved VM, shows quickly. The loss of a disk or daemon shows only when
+        a Pacemaker monitor runs. After a storage array comes back, the wait is long enough to show
+        that the last host to notice its return is not fenced.
         """
         if action is None:
             if any(fault.fault == NETWORK_LOSS for fault in healed):
@@ -136,10 +138,12 @@ def timing_of(spec: ClusterSpec, *, fencing: bool) -> Timing:
 def worst_of(spec: ClusterSpec, drill: Drill) -> dict[str, dict[str, float]]:
     """Return VM or address -> phase -> seconds of the worst downtime that the timeouts allow.
 
-    Where a node is lost: corosync notices (token), agrees (consensus), the node is fenced
-    (delays, then msgwait of SBD's disks, its watchdog without, or stonith-timeout for any other
-    device), and the VM starts. Where a guest alone is lost: its next monitor fails, it is
-    stopped and started.
+    When a node is lost, corosync detects the loss (token) and agrees on a new membership
+    (consensus). Then the node is fenced, and the VM starts. Fencing takes the configured delays
+    plus one timeout: msgwait for SBD with disks, the watchdog wait for diskless SBD, or
+    stonith-timeout for any other device.
+
+    When only a guest is lost, its next monitor fails, and Pacemaker stops and starts the VM.
     """
     guest_alone = all(step.fault in ("", *_MONITORED) for step in drill.steps)
     node = _node_parts(spec)

@@ -89,9 +89,10 @@ def brief(change: Change) -> str:
 
 @immutable
 class ClusterPlan:
-    """The changes of a deployment, in order. ``refused`` are the lines that need permission.
+    """The changes of a deployment, as ``lines`` in the order in which they are made.
 
-    ``whole`` has all changes, and their effects on hosts and VMs.
+    ``refused`` holds the lines whose disruption has not been permitted. ``whole`` is a single plan
+    with all changes, and with their effects on hosts and VMs.
     """
 
     lines: tuple[Line, ...] = ()
@@ -115,13 +116,16 @@ class ClusterPlan:
         ]
 
     def missed_by(self, node: str, away: Collection[str]) -> Plan:
-        """Return the changes that ``node`` needs before it rejoins; ``away`` are out of service.
+        """Return the changes that ``node`` needs before it rejoins the cluster.
 
-        Empty if all its changes are also pending on the other nodes, even though they disrupt less
-        on a stopped node. Raises Refused if catching up would give ``node`` values that the others
-        do not have. A pending corosync key is left out: it cannot be undone in the pillar, but the
-        node can keep its own. So are updates of kvmha's own services, which the cluster does not
-        need.
+        The node is compared with the other nodes, except for the out-of-service nodes in ``away``.
+        The plan is empty if all of its changes are pending on the other nodes too. That holds even
+        though the changes would disrupt less while the node is stopped. Raises Refused if catching
+        up would give the node values that the other nodes do not have.
+
+        Two kinds of change are left out. One is a new corosync key that the other nodes also lack:
+        the user cannot undo it in the pillar, but the node can keep its old key. The other is an
+        update of kvmha's own services, which the node does not need in order to rejoin.
         """
         own = {line.change.address: line.change for line in self.lines if node in line.who}
         own = {address: own[address] for address in own if not address.startswith(UPKEEP)}
@@ -151,9 +155,10 @@ def _is_surprise(done: Change, planned: Change | None) -> bool:
 def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
     """Return the mount points where a read may block indefinitely.
 
-    DLM grants no lock without quorum, or until a lost node is fenced. A filesystem may still
-    respond, using the locks that this node holds already. If Pacemaker's view is unknown, the test
-    write decides.
+    DLM grants no locks without quorum, or while a lost node is not yet fenced. All mounted shared
+    filesystems then count, even those that still respond by using locks that this node already
+    holds. They also count if the filesystems could not be tested. Otherwise, only the filesystems
+    that failed their I/O test count.
     """
     flags = crm.flags.values() if (crm := known(observed.crm)) else ()
     is_blocked = not observed.is_quorate or any("unclean" in its for its in flags)
@@ -164,7 +169,11 @@ def frozen(spec: ClusterSpec, observed: ObservedNode) -> set[str]:
 
 
 def chosen(answers: Answers) -> str:
-    """Return the leader: a node that claims the role, preferably with quorum; "" if none does."""
+    """Return the leader: the node that runs the steps that are done once for the whole cluster.
+
+    Of the nodes that report themselves as leader, one with quorum is preferred. Returns "" if no
+    node does so.
+    """
     able = (node for node, answer in answers.items() if answer.is_able)
     return max(able, key=lambda node: answers[node].node.is_quorate, default="")
 
@@ -188,9 +197,10 @@ def parts(steps: Sequence[NodeStep], answers: Answers) -> dict[str, Part]:
 def in_order(
     spec: ClusterSpec, steps: Sequence[NodeStep], listed: Mapping[str, Part]
 ) -> dict[str, Part]:
-    """Return ``listed`` with each CIB change assigned to the step that applies it.
+    """Return the plans by step ID, with each CIB change moved to the step that applies it.
 
-    The last CIB step plans all of them, since Pacemaker's actions depend on the whole change.
+    In the input, ``listed``, all CIB changes are under the last CIB step. They are planned together
+    there, because Pacemaker's actions depend on the change as a whole.
     """
     ordered = dict(listed)
     ids = {step.arguments["part"]: step.id for step in steps if step.kind is Kind.CIB}
@@ -203,10 +213,14 @@ def in_order(
 
 
 def unplanned(steps: Sequence[NodeStep], answers: Answers) -> Iterator[Problem]:
-    """Yield a problem for each step without a plan, with the code REFUSED, LATER or VM_BROKEN.
+    """Yield a problem for each step that a node could not plan.
 
-    It is LATER if an earlier step has changes on that node, which may remove the cause. A refusal
-    stays REFUSED. The step of one VM neither helps nor blocks that of another.
+    The problem's code is LATER if the node has postponed the step. It is also LATER if an earlier
+    step has changes on that node, because those changes may remove the cause of the error.
+    Otherwise the code is VM_BROKEN for the step of a single VM, and REFUSED for any other step.
+
+    An explicit refusal always has the code REFUSED. Changes and errors in one VM's step have no
+    effect on the code for another VM's step.
     """
     able = chosen(answers)
     is_touched = dict.fromkeys(answers, False)
@@ -235,9 +249,9 @@ def unplanned_vms(steps: Sequence[NodeStep], answers: Answers) -> set[str]:
 
 
 def joined(listed: Iterable[Part], allow: Allowance) -> ClusterPlan:
-    """Merge the steps' plans ``listed`` into one; equal changes of several nodes become one line.
+    """Merge the plans of all steps into one; equal changes of several nodes become one line.
 
-    ``allow`` is the permission of the run and the pillar.
+    ``allow`` is the disruption that the user has permitted, for this run or in the pillar.
     """
     lines: dict[str, Line] = {}
     refused = []

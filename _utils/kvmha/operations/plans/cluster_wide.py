@@ -26,8 +26,9 @@ SWITCH = "corosync:authkey@unread"
 def to_come(written: Section, running: Section, desired: Section) -> list[Change]:
     """Return the changes from ``written`` to ``desired`` that the running corosync also lacks.
 
-    Comparing with ``running`` (the cmap) alone is not enough: it omits some keys and derives
-    others, and a difference that no restart removes would stop the cluster in each deployment.
+    ``written`` is the configuration file, and ``running`` is corosync's cmap. Comparing ``desired``
+    with the cmap alone is not enough, because the cmap omits some keys and derives others. No
+    restart would remove such a difference, so every deployment would stop the cluster.
     """
     in_use = flatten(running)
     return [
@@ -59,7 +60,10 @@ def is_cold(changes: Sequence[Change]) -> bool:
 
 
 def disks(plan: Mapping[str, Any]) -> set[str]:
-    """Return the disks that a node's plan rewrites: until then they look like another cluster's."""
+    """Return the disks whose SBD header or cluster name is rewritten by a node's ``plan``.
+
+    Until they are rewritten, these disks appear to belong to another cluster.
+    """
     addresses = (Address.parse(change["address"]) for change in plan.get("changes", ()))
     return {at.name for at in addresses if at.key in ("header", "cluster")}
 

@@ -22,7 +22,8 @@ from dataclasses import dataclass, field
 class Move:
     """A planned move of the VM's ``resource`` by Pacemaker: a live migration, or a restart.
 
-    A move that comes ``after_jobs`` begins when the jobs on the VM have ended.
+    If ``after_jobs`` is set, the move begins only when the VM's running jobs, such as a backup,
+    have ended.
     """
 
     vm: str

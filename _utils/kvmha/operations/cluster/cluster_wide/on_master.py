@@ -105,7 +105,8 @@ def _power_cuts(job: Job) -> list[str]:
 def _subject(job: Job) -> str:
     """Return the names of the cluster, its nodes and its SBD disks, as one text.
 
-    They must not change during a stop: only a running cluster can check new ones.
+    These names must not change while the cluster is stopped, because only a running cluster can
+    check a new name, node or disk.
     """
     names = [*(node.name for node in job.cluster.nodes), *job.cluster.fencing.disks]
     return f"cluster {job.cluster.cluster.name} with {', '.join(names)}"
@@ -165,7 +166,8 @@ def _running(job: Job) -> list[str]:
 def as_state(master: Master, name: str, allow: str) -> dict[str, Any]:
     """Apply the cluster-wide changes as the Salt state ``name``, and return its result.
 
-    ``of_nodes`` in the result lists the additional changes of each minion.
+    The result has an extra key, ``of_nodes``. It maps each minion to the changes that its own Salt
+    states made while the cluster was stopped.
     """
     of_nodes: dict[str, Plan] = {}
 
@@ -184,7 +186,11 @@ def plan(master: Master) -> dict[str, Any]:
 
 
 def _apply(master: Master, expect: str | None) -> tuple[Plan, dict[str, Plan]]:
-    """Apply the changes; return them with outage notes, and each minion's other changes."""
+    """Apply the cluster-wide changes, and return two values.
+
+    The first is the applied plan, with a note on each VM's outage. The second maps each minion to
+    the changes that its own Salt states made while the cluster was stopped.
+    """
     job, todo = (
         Job.of(master, needs=BASIC | {Aspect.ADOPTION, Aspect.TASKS}),
         decisions(master.run).cluster_wide,
@@ -278,8 +284,8 @@ def _write(job: Job, stop: _Stop) -> dict[str, Plan]:
 def _record(job: Job) -> _Stop:
     """Return the saved state of the stop in progress; raise KvmhaError if it is damaged.
 
-    The error's hint rewrites the file instead of deleting it: the nodes may already have different
-    settings, so the stop must be finished.
+    The error's hint is a command that rewrites the damaged state file. The file must not be
+    deleted: the nodes may already have different settings, so the stop must be finished.
     """
     path = shlex.quote(str(job.master.folder_of(job.cluster) / shutdown.CHANGING))
     hint = (

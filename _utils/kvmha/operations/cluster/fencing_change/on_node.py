@@ -37,7 +37,8 @@ def observe(here: NodeContext) -> SbdSetup | None:
 def try_devices(here: NodeContext) -> dict[str, str]:
     """Test the new and changed fence devices from this node; return each one's error, or "".
 
-    If they replace the SBD resource, all devices are tested, even while the cluster is down.
+    If fence devices are replacing the SBD resource, the unchanged devices are tested too. In that
+    case the test runs even while the cluster is down.
     """
     cib = pacemaker.query(here.runner)
     if not here.cluster.fencing.sbd and (own := observe(here)) and own.agent:

@@ -140,7 +140,10 @@ def _switch(job: Job) -> list[str]:
 
 
 def _pending_changes(job: Job) -> Plan:
-    """Return the pending cluster-wide changes, with the master's current key."""
+    """Return the cluster-wide changes that the nodes have yet to apply.
+
+    The nodes' pillars are refreshed first, so that they contain the master's current corosync key.
+    """
     nodes = [node.name for node in job.cluster.nodes]
     job.nodes.replies(nodes, "saltutil.refresh_pillar", {"wait": True})
     changes = Plan.joined(job.ask_each(nodes, plan_changes).values()).changes

@@ -65,7 +65,7 @@ def start(
 
 
 def _check_stop(job: Job, names: list[str]) -> None:
-    """Raise Refused if stopping the cluster services would reset one of the hosts ``names``."""
+    """Raise Refused if a host in ``names`` might be reset by its watchdog once SBD stops."""
     refuse(resets(job.snapshot, names))
 
 
@@ -220,8 +220,9 @@ def is_changing(job: Job) -> bool:
 def _check_hosts(job: Job) -> list[str]:
     """Exclude the dead hosts from the job, and return their names.
 
-    Raises Refused if another host is in maintenance or does not respond, since the start would
-    fence it, or if a deployment's stop is unfinished.
+    Raises Refused if one of the remaining hosts is in maintenance or does not respond, because
+    starting the cluster would fence that host. Also raises Refused if a deployment has stopped the
+    cluster and was then interrupted.
     """
     recorded = job.master.cached(job.cluster, ABSENT, Absent) or Absent()
     down = {*dead(job.snapshot), *recorded.hosts}

@@ -82,7 +82,10 @@ def hosts(record: DrillRecord) -> tuple[str, ...]:
 
 
 def partitions(step: StepRecord) -> tuple[Partition, ...]:
-    """Return the step's distinct partitions, observed before predicted, in the order of labels."""
+    """Return the step's distinct partitions: first the observed ones, then the predicted ones.
+
+    The report assigns letters to the partitions in this order.
+    """
     first = {frozenset(part.members): part for part in step.snapshot.partitions}
     for outcome in step.predicted:
         for part in outcome.partitions:
@@ -98,15 +101,19 @@ def before(record: DrillRecord, number: int) -> StepRecord | None:
 def came(outcome: Outcome, step: StepRecord, last: StepRecord | None) -> bool:
     """Return True if the predicted ``outcome`` matches the cluster as observed after ``step``.
 
-    The fenced nodes match when those, and no others, are silent or were booted since ``last``,
-    the step before.
+    The partitions must match, and so must the fenced nodes. A node counts as fenced if it does not
+    respond, or if it has rebooted since the previous step, ``last``.
     """
     ended = {node.name for node in step.snapshot.nodes if not node.answered} | restarted(step, last)
     return has_partitions(outcome, step.snapshot) and {*outcome.fenced} == ended
 
 
 def fenced(step: StepRecord, last: StepRecord | None) -> frozenset[str]:
-    """Return the nodes fenced as predicted in ``step``, and unreachable ones that are unclean."""
+    """Return the nodes that the report shows as fenced after ``step``.
+
+    These are the fenced nodes of each predicted outcome that occurred, and the unreachable nodes
+    that Pacemaker marks as unclean.
+    """
     silent = {node.name for node in step.snapshot.nodes if not node.answered}
     outcomes = [outcome for outcome in step.predicted if came(outcome, step, last)]
     predicted = {name for outcome in outcomes for name in outcome.fenced}

@@ -13,10 +13,11 @@ from kvmha.operations.drills.report import text
 
 
 def report_drill(folder: Path, drill: str, *, path: str, junit: str) -> dict[str, Any]:
-    """Write the record of ``drill`` as an HTML page and as JUnit XML, where paths are given.
+    """Write a drill's report as HTML to ``path``, and as JUnit XML to ``junit``.
 
-    ``folder`` has the records; without ``drill`` it is the newest. Returns the report as ``text``,
-    with the verdict and the files written.
+    A file is skipped if its path is empty. ``drill`` is the ID of a record in ``folder``; if it is
+    empty, the newest record is used. The result has the terminal report under the key ``text``, the
+    verdict, and the paths of the files written.
     """
     record = store.read(folder, drill)
     makers = {path: drill_report.html, junit: drill_junit.of_record}

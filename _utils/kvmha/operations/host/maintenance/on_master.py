@@ -249,8 +249,8 @@ def behind(job: Job, node: str) -> list[str]:
 def return_steps(job: Job, node: str, missed: Plan, back: Plan) -> list[JobStep]:
     """Return the steps that bring ``node`` back into service.
 
-    They apply the settings that it has ``missed``, start its cluster services, and end its standby,
-    whose plan is ``back``.
+    The steps update the node's settings, start its cluster services, and end its standby.
+    ``missed`` is the plan for the settings, and ``back`` is the plan for ending the standby.
     """
 
     def start() -> None:
@@ -282,7 +282,11 @@ def _regaining_quorum(job: Job, node: str) -> Plan:
 
 
 def _catch_up(job: Job, node: str) -> None:
-    """Apply the settings that ``node`` has missed. The new snapshot shows if it is being fenced."""
+    """Apply the settings that ``node`` has missed while it was out of service.
+
+    This also refreshes ``job.snapshot``, so that the next step can see whether the node is being
+    fenced.
+    """
     missed, job.snapshot = _missed_settings(job, node)
     if missed:
         job.master.progress(f"{node}: bringing its settings up to date")
@@ -294,7 +298,10 @@ def _catch_up(job: Job, node: str) -> None:
 
 
 def _install_services(job: Job, node: str) -> Plan:
-    """Install the services that ``node`` lacks, if another host shows that they are deployed."""
+    """Install the services that ``node`` lacks, but only if another host has all of them.
+
+    Such a host proves that the services were already deployed to the cluster.
+    """
     todo = job.ask(node, on_node.plan_services)
     others = sorted(set(job.master.in_service(job.cluster)) - {node})
     is_deployed = todo and any(not job.ask(name, on_node.plan_services) for name in others)
@@ -336,9 +343,10 @@ def _standby(job: Job, node: str, reason: str) -> Plan:
 
 
 def _missed_settings(job: Job, node: str) -> tuple[Plan, Snapshot]:
-    """Return the settings that the others got while ``node`` was away, and a new snapshot.
+    """Return the settings that the other nodes got while ``node`` was away, and a new snapshot.
 
-    Raises Refused where the others lack them, too: the node would join with other settings.
+    Raises Refused if catching up would also apply pillar changes that the other nodes do not have
+    yet. The node would then rejoin with settings that differ from theirs.
     """
     seen = surveying.observe(job.master, job.cluster, job.pillar, needed=node)
     if problems := texts(problem for problem in seen.failures if problem.place == node):
@@ -350,9 +358,10 @@ def _missed_settings(job: Job, node: str) -> tuple[Plan, Snapshot]:
 
 
 def _missed_runtime(whole: cluster_plan.ClusterPlan, node: str, away: Collection[str]) -> Plan:
-    """Return the files of kvmha's runtime that only ``node`` lacks.
+    """Return the plan that installs those of kvmha's own program files that only ``node`` lacks.
 
-    The plan is empty if installing them would also apply a pending setting.
+    The plan is empty if the node has any other kind of pending change, because installing the files
+    would apply that change too.
     """
     own = [line.change for line in whole.lines if node in line.who]
     if not all(change.address.startswith(UPKEEP) for change in own):

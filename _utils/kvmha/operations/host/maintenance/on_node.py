@@ -52,7 +52,8 @@ def hold(here: NodeContext) -> None:
 def start(here: NodeContext, *, delay: bool) -> None:
     """Unmask and start the cluster services, and wait until this node is online.
 
-    SBD's start ``delay`` may be skipped only if nobody is fencing this node.
+    If ``delay`` is False, SBD's start delay is skipped. That is safe only if no other node is
+    fencing this one.
     """
     with start_delay(here.runner, skip=not delay):
         cluster_services.release(here.runner)

@@ -84,7 +84,11 @@ def _plan(job: Job, until: str, end: datetime | None) -> Work:
 
 
 def _check(job: Job, hosts: list[str], begun: list[str]) -> None:
-    """Raise Refused unless ``hosts`` can leave service; an earlier run left ``begun`` half-way."""
+    """Raise Refused unless ``hosts`` can be taken out of service.
+
+    ``begun`` lists the hosts whose update an earlier run left unfinished. If there are any, some
+    checks are skipped, because those hosts are brought back first.
+    """
     foreign = "outside of the cluster: shut it down, or adopt it"
     refuse(
         [

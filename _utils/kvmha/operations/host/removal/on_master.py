@@ -41,11 +41,11 @@ _RETIRED = "retired_ids.json"
 
 @dataclass
 class _Removal:
-    """The nodes to remove, and the plans for that.
+    """The nodes to remove from the cluster, and the plans for their removal.
 
-    ``ids`` maps their names to node IDs. ``running`` are those that are still members, and
-    ``standby`` moves their VMs away. ``leaves`` has the departure plan of each minion that
-    responds.
+    ``ids`` maps the name of each such node to its node ID. ``running`` lists the nodes that are
+    still cluster members, and ``standby`` is the plan that moves their VMs away. ``leaves`` maps
+    each minion that responds to its own plan for leaving the cluster.
     """
 
     ids: dict[str, str] = field(default_factory=dict)
@@ -193,9 +193,10 @@ def _pinned(standby: Plan, nodes: Collection[str]) -> list[str]:
 
 
 def _paused(job: Job, node: str, paused: Collection[str]) -> Iterator[str]:
-    """Yield a refusal for each of the ``paused`` VMs that Pacemaker runs on ``node``.
+    """Yield a refusal for each VM in ``paused`` that Pacemaker runs on ``node``.
 
-    The caller supplies them: the snapshot has no domains of a node that has left the pillar.
+    The caller must supply the paused VMs, because the snapshot has no libvirt data for a node that
+    is no longer in the pillar.
     """
     for vm in paused if not job.snapshot.is_parked(node) else ():
         if node in job.snapshot.active_on(job.snapshot.resource_of(vm)):
@@ -274,10 +275,10 @@ def _former(job: Job, minions: list[str]) -> Nodes:
 
 
 def _departures(job: Job, minions: list[str], dead: set[str]) -> dict[str, Departure | Unknown]:
-    """Ask the removed ``minions`` for their departure plans.
+    """Ask each of the removed ``minions`` for its plan to leave the cluster.
 
-    No deployment has given them the master's version of kvmha, so one that fails is synchronized
-    and asked again.
+    Deployments no longer update these minions, so they may have an older version of kvmha. A minion
+    that responds with an error gets the master's modules, and is then asked again.
     """
     nodes, cluster = _former(job, minions), job.cluster.cluster.name
     waits = dict.fromkeys(dead, Wait.BRIEFLY)

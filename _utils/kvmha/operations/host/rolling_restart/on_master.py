@@ -35,8 +35,11 @@ _NEEDS = gates.gate("vms").needs
 def plan(master: Master, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Plan the restart of the cluster services on each node that needs it for new settings.
 
-    If *cluster_stop* is not allowed, notes name the nodes and the command instead. With diskless
-    SBD, the plan's last change shortens the wait for a lost node's watchdog, where possible.
+    If the user has not allowed *cluster_stop*, no restart is planned. The plan then has notes that
+    name the nodes, and the command that restarts their services.
+
+    With diskless SBD, the cluster waits for a lost node's watchdog to reset that node. Where it is
+    safe, the plan's last change shortens this wait.
     """
     return _plans(master, *master.cluster(spec))[0].to_dict()
 
@@ -97,7 +100,11 @@ def of_nodes(master: Master, pillar: str, cluster: ClusterSpec, nodes: Mapping[s
 
 
 def _fencing(master: Master, pillar: str, cluster: ClusterSpec) -> Plan:
-    """Return the CIB's fencing changes; empty if unknown, since the fencing stage reports that."""
+    """Return the changes to the CIB's fencing settings that are safe after the restarts.
+
+    If they cannot be planned, the result is empty. The deployment's fencing stage reports that
+    error.
+    """
     leader = leader_of_run(master, pillar, cluster)
     nodes = Nodes.of(master, pillar, cluster)
     answer = nodes.try_each([leader], on_node.plan_shorter_wait)[leader]

@@ -24,7 +24,10 @@ def restart_services(here: NodeContext, expect: str) -> None:
 
 @acts
 def update_corosync(here: NodeContext) -> None:
-    """Apply the corosync settings that had to wait for the restarts, unless they disrupt."""
+    """Apply the corosync settings that had to wait until the nodes' services were restarted.
+
+    The change is refused if it would be disruptive.
+    """
     handlers.corosync.Conf(StepContext.of(here.minion)).apply_guarded()
 
 
