@@ -14,9 +14,10 @@ from kvmha.stack.stages.steps import Kind
 class Due:
     """The steps that a deployment runs, and those that it skips.
 
-    ``steps`` is SLS -> step ID -> the nodes that run it; an SLS that is not listed runs in full.
-    ``idle`` maps the master's states that have nothing to do to the notes of their plans.
-    ``settled`` are the IDs of the steps that the final check of the run does not plan again.
+    ``steps`` maps SLS -> step ID -> the nodes that run the step. An SLS that is not listed runs in
+    full. ``idle`` has an entry for each state on the master that has nothing to do; the value is
+    the notes of that state's plan. A deployment ends by planning again, to check that no changes
+    are left. ``settled`` holds the IDs of the steps that this final check skips.
     """
 
     steps: Mapping[str, Mapping[str, list[str]]]

@@ -31,14 +31,16 @@ _KEYS = {  # the settings that affect the failover time, by kind of address
 
 @immutable
 class FailoverTime:
-    """The expected ``seconds`` until a VM has failed over, and their parts, for the slowest node.
+    """The expected time until a VM has failed over from the slowest node, and its parts.
 
-    ``devices`` fence the node. ``delays`` is the most that fencing is held back on purpose.
-    ``fallback`` replaces ``seconds`` if ``devices`` time out; it is None without a further level.
+    All times are in seconds, and ``seconds`` is the total. ``devices`` names the fence devices that
+    are expected to succeed. ``delays`` is the longest configured delay of the fencing. ``fallback``
+    is the total if those devices time out; it is None without a further fencing level.
 
-    ``boards`` (BMCs) are tried first, but have lost power with the node: they fail within
-    ``timeout``. ``with_power`` replaces ``seconds`` if they keep their power. ``needs_power`` is
-    True if only boards can fence the node: all figures then assume that they have power.
+    ``boards`` names the BMCs that are tried first. They have lost power with the node, so they
+    fail, which takes up to ``timeout``. ``with_power`` is the total if the BMCs keep their power.
+    ``needs_power`` is True if only BMCs can fence the node. All times then assume that the BMCs
+    have power.
     """
 
     seconds: int

@@ -1,8 +1,10 @@
-"""The short form of a plan: one line for each thing that the user changed in the pillar.
+"""Summarizes a plan in one line for each thing that the user changed in the pillar.
 
 Adding or removing a VM, a host or a resource is one line, however many changes it takes. Any other
-change has its own line, with the old and the new value. So has a disruptive or destructive change,
-unless it is part of a removal and affects nothing else: the removal's line then shows its impact.
+change has its own line, with the old and the new value.
+
+A disruptive or destructive change also has its own line. The exception is a change that is part of
+a removal and affects nothing else: its impact is shown in the line of that removal.
 """
 
 from __future__ import annotations
@@ -105,7 +107,7 @@ class _Summarizer:
         return change is not None and change.action is action
 
     def _of_uplinks(self, change: Change) -> str:
-        """Return the line for uplink-watch and its rules, which list VMs and their networks."""
+        """Return the line for a change to the uplink-watch resource or its rules, or ""."""
         at = change.at
         is_watch = at.name.removesuffix("-clone") == WATCH and at.key in ("", "param/networks")
         if at.system != "cib" or not (is_watch or at.name.startswith(UPLINK)):
@@ -272,7 +274,10 @@ def _is_foundation(at: Address) -> bool:
 
 
 def _resources(change: Change, definition: object, roles: Sequence[str]) -> Iterator[str]:
-    """Yield the primitives that ``change`` is about; for a constraint, those in ``roles``."""
+    """Yield the IDs of the primitives that ``change`` is about.
+
+    For a constraint, ``roles`` names the attributes of its ``definition`` that hold these IDs.
+    """
     names = [_resource(change)]
     if change.at.kind == CONSTRAINT:
         names = [_parameter(definition, role).removesuffix("-clone") for role in roles]

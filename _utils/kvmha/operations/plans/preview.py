@@ -35,19 +35,27 @@ def of_plan(
     unsure: Collection[str] = (),
     cluster: ClusterSpec | None = None,
 ) -> dict[str, Any]:
-    """Return plain data of ``plan`` for the cluster of ``nodes``.
+    """Convert ``plan``, for the cluster of ``nodes``, to a dictionary with these keys.
 
-    Keys: ``result`` (whether a deployment would begin), ``changes`` (count), ``changed`` (a line
-    for each, with old and new value and its disruption), ``plan`` (the same as data: ``nodes``,
-    action, address, old, new, disruption, hits), ``refused`` (the lines that need permission) and
-    ``permission`` (how to give it), ``impact`` (a sentence for each host that is fenced and each VM
-    that is interrupted), ``starts`` ({VM: host} of new ones), ``pending`` ([VMs] that take a change
-    when they next start), ``later`` (parts that can be planned only after earlier steps), and the
-    arguments ``problems`` (why it is refused), ``health`` (the cluster's current problems), their
-    ``problem_codes`` and ``health_codes`` in the same order, ``notes``, ``kept``, ``running``
-    (values in use that only a restart changes). No start is promised for the VMs that are
-    ``unsure``. ``failover_time`` is the ``FailoverTime`` of ``cluster``. ``outline`` is internal,
-    and may change in any release.
+    * ``result``: True if a deployment would begin.
+    * ``changes``: the number of changes.
+    * ``changed``: a line for each change, with its old value, new value and disruption.
+    * ``plan``: each change as data: nodes, action, address, old, new, disruption, hits.
+    * ``refused``: the lines of the changes that need permission.
+    * ``permission``: how to give that permission.
+    * ``impact``: a sentence for each host that is fenced and each VM that is interrupted.
+    * ``starts``: {VM: host} for the VMs that will start. It omits those in the argument ``unsure``,
+      whose disks or domain XML could not be planned.
+    * ``pending``: the VMs that take a change when they next start.
+    * ``later``: the parts that can be planned only after earlier steps have run.
+    * ``problems``: the reasons why the deployment is refused.
+    * ``health``: the cluster's current problems.
+    * ``problem_codes``, ``health_codes``: the codes for those two lists, in the same order.
+    * ``notes``: remarks for the user.
+    * ``kept``: the objects that are not in the pillar, and stay in the cluster.
+    * ``running``: the values in use that only a restart changes.
+    * ``failover_time``: the fields of the ``FailoverTime`` of ``cluster``, or None.
+    * ``outline``: internal data, which may change in any release.
     """
     hosts = {
         printable.line(vm): printable.line(", ".join(after))

@@ -53,16 +53,23 @@ def of_preview(plan: Mapping[str, Any], *, seconds: float) -> dict[str, Any]:
 
 
 def of_run(results: Any, *, seconds: float) -> dict[str, Any]:
-    """Return a report of the state results of an orchestration.
+    """Convert the state results of an orchestration to a report with these keys.
 
-    Keys: ``result``, ``seconds``, ``stages`` ([{name, seconds}] in order; with ``is_idle`` if
-    nothing was due), ``outline`` (for ``text``; it may change in any release), ``changes``
-    (how many), ``changed`` ([lines], as in the plan: with old and new values and their impact;
-    equal changes on several nodes are one), ``pending`` ([VMs] that take a change when they next
-    start), ``notes`` ([lines] on pauses and leftovers), ``kept`` ([lines] for objects not in the
-    pillar), ``failover`` (None, or seconds, detection, fencing, start, fenced, host), ``vms`` (a
-    sentence) and ``failures`` ([lines]). Texts of nodes are ``printable``. ``results`` that are a
-    list are Salt's own errors from compiling the states.
+    * ``result``, ``seconds``: whether the run succeeded, and how long it took.
+    * ``stages``: [{name, seconds}] in order. A stage with nothing to do also has ``is_idle``.
+    * ``changes``: the number of changes.
+    * ``changed``: a line for each change, with its old value, new value and impact, as in the plan.
+      Equal changes on several nodes share one line.
+    * ``pending``: the VMs that take a change when they next start.
+    * ``notes``: lines about pauses and leftovers.
+    * ``kept``: lines about the objects that are not in the pillar.
+    * ``failover``: None, or the failover test's seconds, detection, fencing, start, fenced, host.
+    * ``vms``: a sentence on the state of the VMs.
+    * ``failures``: a line for each error.
+    * ``outline``: internal data for the function ``text``, which may change in any release.
+
+    All text from the nodes is sanitized by the module ``printable``. If ``results`` is a list, it
+    holds Salt's own errors from compiling the states.
     """
     results, errors = printable.data(results), []
     if not (is_compiled := isinstance(results, Mapping)):
@@ -143,7 +150,11 @@ def _pending(plans: list[Plan]) -> list[str]:
 
 
 def _notes(state: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the notes of a master state, and its nodes' advice and notes (see ``_NOTING``)."""
+    """Yield the notes of an orchestration state, then the remarks of the node states it ran.
+
+    A node state's advice is always included. Its notes are included only if ``_NOTING`` lists its
+    state function.
+    """
     yield from state.get("plan", {}).get("notes", ())
     changes = state.get("changes") or {}
     for results in changes["ret"].values() if changes.get("out") == "highstate" else ():
@@ -173,7 +184,8 @@ def _parts(
 ) -> Iterator[Part]:
     """Yield each change in ``state`` as a ``Part``, owned by a node, the cluster or the master.
 
-    ``nodes`` are the names by minion ID; ``once`` has the addresses planned for the whole cluster.
+    ``nodes`` maps minion IDs to node names. ``once`` holds the addresses of the changes that were
+    planned once for the whole cluster, instead of for each node.
     """
     for minion, change in _changes_by_minion(state):
         by_master = minion is None and change.at.system != "master"

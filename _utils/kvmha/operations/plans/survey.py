@@ -1,4 +1,7 @@
-"""The nodes' facts and plans for a deployment: docs/adr/0049-typed-answers.md."""
+"""Defines the types for the facts and plans that the nodes report before a deployment.
+
+See docs/adr/0049-typed-answers.md.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,11 @@ from kvmha.stack.stages.steps import NodeStep
 
 @immutable
 class StepPlan:
-    """A node's plan for one step, or why it has none: unreadable disks (``later``) or an error."""
+    """A node's plan for one step, or the reason why there is none.
+
+    ``later`` is set if the step can be planned only later, because its disks cannot be read yet.
+    ``error`` is set if the planning failed.
+    """
 
     plan: Plan = field(default_factory=Plan)
     later: str | None = None
@@ -28,11 +35,12 @@ class StepPlan:
 
 @immutable
 class Answer(HostFacts):
-    """One node's response to a survey: its host facts, its status and its plans.
+    """One node's response to the query before a deployment: its host facts, status and plans.
 
-    ``is_able`` means that it is the leader, and also plans the steps that run once for the cluster.
-    ``code`` is the fingerprint of its library. ``plans`` are by step ID, and omit the empty ones.
-    ``is_recorded`` means that the record of the host's hardware was checked, and is current.
+    ``is_able`` is True on the leader, the node that also plans the steps that run once for the
+    whole cluster. ``code`` is the fingerprint of the node's copy of kvmha. ``plans`` maps step IDs
+    to plans, and omits the empty plans. ``is_recorded`` is True if the stored description of the
+    host's hardware was checked, and is up to date.
     """
 
     _: KW_ONLY

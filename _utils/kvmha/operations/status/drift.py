@@ -38,10 +38,13 @@ def note_deployment(master: Master) -> None:
 
 
 def check(master: Master) -> dict[str, Any]:
-    """Compare the cluster with the pillar; return ``drift``, and ``problems`` that may hide some.
+    """Compare the cluster with the pillar; return the differences under the key ``drift``.
 
-    Sends a Salt event if either has changed since the last check. Each item of ``drift`` has the
-    ``text`` of the change that undoes it, ``since`` and ``by``.
+    The key ``problems`` lists errors that may hide further differences. Sends a Salt event if
+    either list has changed since the last check.
+
+    Each item of ``drift`` has three keys: ``text`` describes the change that would undo the
+    difference, ``since`` is the time when the difference appeared, and ``by`` is its author.
     """
     pillar, cluster = master.cluster(None)
     name = cluster.cluster.name

@@ -46,8 +46,9 @@ def report(minion: Minion, aspects: frozenset[Aspect], seconds: float, all_drift
 def explained(runner: Runner, vm: str, here: str = "") -> Placement:
     """Explain the placement of ``vm`` from the live CIB; raise KvmhaError without Pacemaker.
 
-    Runs two programs. If ``here``, this node's name, is given and is not the DC, it runs one, and
-    returns only the DC's name.
+    ``here`` is optionally this node's name. If it is given and this node is not the DC, the result
+    holds only the DC's name. That case runs one external program; a full explanation runs a
+    simulation of the scheduler as well.
     """
     text = pacemaker.query(runner)
     if text is None:

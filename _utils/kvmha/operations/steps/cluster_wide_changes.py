@@ -221,7 +221,8 @@ def change_disks(runner: Runner, spec: ClusterSpec, addresses: Collection[str]) 
 def _new_header(runner: Runner, spec: ClusterSpec, disk: str) -> None:
     """Recreate the SBD header of ``disk`` if its timeouts differ, and allocate all slots.
 
-    Each node needs its slot at once, since one that fails to start has to be fenced.
+    The slots are allocated in advance, because a node that fails to start has to be fenced, and SBD
+    can only fence a node that has a slot.
     """
     header, slots = sbd.read_disk(disk)
     if header.timeouts != desired_sbd.header(spec):

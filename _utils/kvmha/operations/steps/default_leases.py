@@ -1,6 +1,7 @@
-"""When ``libvirt.locking: auto`` switches disk leases on: ADR 40.
+"""Decides when ``libvirt.locking: auto`` enables disk leases. See ADR 40.
 
-A VM migrates only between hosts with the same lock manager, so all hosts begin together.
+A VM migrates only between hosts with the same lock manager, so all hosts enable the leases in the
+same deployment.
 """
 
 from __future__ import annotations

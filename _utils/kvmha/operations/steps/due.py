@@ -15,7 +15,11 @@ from kvmha.stack.stages.steps import Cause, Kind, NodeSls, NodeStep, Trigger
 
 
 def everything(spec: ClusterSpec, parts: Mapping[str, Part]) -> Due:
-    """Select all steps, except those whose empty plan is reliable (``is_foreseen``)."""
+    """Select all steps, except those that are certain to have nothing to do.
+
+    A step is skipped only if its plan is empty and it has the flag ``is_foreseen``. That flag means
+    that earlier steps cannot create work which the plan does not show.
+    """
 
     def is_idle(row: NodeSls | MasterStep) -> bool:
         steps = row.steps if isinstance(row, NodeSls) else (row,)
@@ -36,11 +40,13 @@ def due(
     leader: str,
     recorded: Collection[str],
 ) -> Due:
-    """Select the steps that have to run, and their nodes; ``parts`` is step ID -> its plans.
+    """Select the steps that have to run, and their nodes; ``parts`` maps step IDs to plans.
 
-    Everything runs unless each node in service is a member with quorum, and after a change that
-    ``affects_all``: the plan cannot know all that follows from those. ``recorded`` are the nodes
-    whose hardware is on record.
+    The selection falls back to ``everything`` in two cases, whose consequences the plan cannot
+    predict. One is that a node in service is not a cluster member with quorum. The other is that a
+    step with the flag ``affects_all`` has changes.
+
+    ``recorded`` lists the nodes whose stored hardware description is up to date.
     """
     nodes = [node.name for node in spec.nodes if node.name not in snapshot.out_of_service]
     table = stages(spec)
@@ -127,7 +133,10 @@ def _sets_properties(part: Part) -> bool:
 
 
 def _cause(step: NodeStep, running: Collection[str]) -> Trigger:
-    """Return the trigger by which ``due_with`` refers to a step that has changes."""
+    """Return the trigger that a change in ``step`` sets off.
+
+    Other steps list this trigger in their ``due_with`` if they have to run after such a change.
+    """
     if step.kind is Kind.DOMAIN:
         return Cause.RUNNING_VM if step.arguments["vm"] in running else Cause.STOPPED_VM
     return step.kind

@@ -49,9 +49,11 @@ _COPIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
 
 @immutable
 class Departure:
-    """The removal ``plan`` of a host, with its facts, since snapshots omit former nodes.
+    """The ``plan`` for removing a host from the cluster, and some facts about that host.
 
-    ``nowayout`` is the driver of SBD's watchdog if that would reset the host when SBD stops.
+    The facts are included because cluster snapshots omit nodes that have left the pillar.
+    ``nowayout`` names the driver of SBD's watchdog, if the watchdog would reset the host when SBD
+    stops.
     """
 
     has_single_lines = True
@@ -81,9 +83,10 @@ def depart(minion: Minion, cluster: str, expect: str | None, migration_user: str
 
 
 def plan_leave(cluster: str, name: str) -> Plan:
-    """Plan the removal of this host, ``name``, from ``cluster``; empty where it is not in it.
+    """Plan the removal of this host from ``cluster``; ``name`` is the host's name.
 
-    ``base`` of the plan is ``name``.
+    The plan is empty if the host is not configured for that cluster. The plan's ``base`` field is
+    set to ``name``.
     """
     conf = corosync_conf.parse(files.read(corosync.CONF) or "")
     if conf.section("totem").get("cluster_name") != cluster:
@@ -125,7 +128,7 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
 
 
 def remove_own_services(runner: Runner, root: Path = Path("/")) -> None:
-    """Stop and delete the timers and the watcher, and then the code that they run."""
+    """Stop and delete kvmha's timers and notification service, then the code that they run."""
     for timer in (METRICS, BACKUPS):
         host_timer.remove(runner, timer, root)
     files.remove(files.below(root, DIRECTORY_ERROR))
@@ -134,7 +137,7 @@ def remove_own_services(runner: Runner, root: Path = Path("/")) -> None:
 
 
 def _end_trust(runner: Runner, user: str) -> None:
-    """Delete the migration keys: with them, the nodes that stay would control this libvirt."""
+    """Delete the migration keys, so that the remaining nodes cannot control libvirt here."""
     try:
         ssh = Ssh(runner, user)
     except KvmhaError:  # the pillar got this user after the host's last deployment
@@ -218,7 +221,11 @@ def forget(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def as_done(runner: Runner, todo: Plan) -> Plan:
-    """Return the result of ``forget``: ``todo``, with a note in place of each SBD slot it kept."""
+    """Return the changes that ``forget`` really made, given its plan ``todo``.
+
+    ``forget`` keeps the SBD slots of a node that Pacemaker still lists. The removal of those slots
+    is dropped from the plan, and a note explains why.
+    """
     removed = (c.address.removeprefix(NODE) for c in todo.changes if c.address.startswith(NODE))
     kept = [name for name in removed if _is_remembered(runner, name)]
     slots = tuple(f":slot[{name}]" for name in kept)
@@ -231,10 +238,11 @@ def as_done(runner: Runner, todo: Plan) -> Plan:
 
 
 def _is_remembered(runner: Runner, name: str) -> bool:
-    """Return True if Pacemaker's controller still lists a removed node, as 2.1.5 was seen to.
+    """Return True if Pacemaker's controller still lists the removed node ``name``.
 
-    The next DC then writes it into the CIB again, and a cold start has to fence it: without its
-    slot that fails, and no VM starts.
+    This was observed with Pacemaker 2.1.5. The next DC then writes the node into the CIB again, and
+    a cold start of the cluster has to fence it. If the node's SBD slot is gone, that fencing fails,
+    and no VM starts.
     """
     return name in runner.run(["crm_node", "--list"]).stdout.split()
 
@@ -262,7 +270,10 @@ def _references_to(node: Any) -> list[Any]:
 
 
 def _slots_of(spec: ClusterSpec, name: str) -> list[str]:
-    """Return the SBD disks with a slot for ``name``; unreadable ones are left to the status."""
+    """Return the SBD disks that have a slot for the node ``name``.
+
+    Unreadable disks are skipped, because the cluster's status reports them.
+    """
     disks = []
     for disk in spec.fencing.disks:
         with suppress(KvmhaError):

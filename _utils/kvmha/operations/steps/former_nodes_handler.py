@@ -1,4 +1,4 @@
-"""The handler of the nodes that have left the pillar."""
+"""Plans and applies the step that removes nodes from the cluster after they left the pillar."""
 
 from __future__ import annotations
 

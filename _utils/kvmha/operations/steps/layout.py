@@ -43,8 +43,8 @@ def node_layout(
 def highstate_leader(spec: ClusterSpec) -> str:
     """Return the node that runs the cluster-level steps of a highstate, where no master picks one.
 
-    Every node counts as online: in a new cluster, one that has not joined yet may be about to
-    format the disks.
+    The choice treats every node as online. In a new cluster, a node that has not joined yet may
+    already be about to format the disks, so no other node may take over its role.
     """
     names = [node.name for node in spec.nodes]
     flags = {

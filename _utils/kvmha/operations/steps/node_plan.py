@@ -139,7 +139,10 @@ def _report(
 
 
 def _is_recorded(here: NodeContext, observed: ObservedNode) -> bool:
-    """Return True if a new VM needs the record of this host's hardware, and it is current."""
+    """Return True if there is a new VM, and this host's stored hardware description is current.
+
+    Only a new VM needs that description, so it is not checked otherwise.
+    """
     crm = known(observed.crm)
     has_new = (
         crm and crm.running and any(vm.resource not in crm.resources for vm in here.cluster.vms)
@@ -202,7 +205,10 @@ def host_facts(
 
 
 def missing_disks(cluster: ClusterSpec, facts: Mapping[str, Any]) -> set[str]:
-    """Return the missing disks, except SBD's while it runs: it can use the remaining ones."""
+    """Return the disks that are missing on this host.
+
+    SBD's disks are normally left out while SBD runs, because it can work with its remaining disks.
+    """
     gone = {disk for disk, device in facts["devices"].items() if device["kind"] == "missing"}
     return gone - set(cluster.fencing.disks if facts["sbd_runs"] and not facts["pending"] else ())
 
@@ -255,7 +261,10 @@ class StepPlanner:
             return {"error": str(error), "is_refused": is_refusal(error)}
 
     def _of_vm(self, name: str, planned: dict[str, Any]) -> dict[str, Any]:
-        """Drop other VMs' permissions from a VM's plan; add an error for missing source images."""
+        """Return the plan of the VM ``name``, with an error if the master lacks a source image.
+
+        The plan's ``allow``, the permitted disruption, loses its entries for other VMs.
+        """
         allow = planned["allow"]
         planned["allow"] = {key: allow[key] for key in ("all", name) if key in allow}
         new = " ".join(str(change["new"]) for change in planned["changes"])

@@ -1,4 +1,4 @@
-"""Plan and apply a single deployment step by node calls instead of a state run."""
+"""Plans and applies a single deployment step on a node directly, without a Salt state run."""
 
 from __future__ import annotations
 
@@ -25,7 +25,8 @@ def plan_step(here: NodeContext, step: str) -> Plan:
 def apply_step(here: NodeContext, step: str, expect: str, allow: Mapping[str, str]) -> Plan:
     """Apply the plan whose digest is ``expect``, and raise KvmhaError if changes are left.
 
-    As in a state run, the step itself, the pillar or ``allow`` must permit its disruption.
+    The plan's disruption needs permission, as in a state run. That permission can come from the
+    step's definition, from the pillar, or from the argument ``allow``.
     """
     row, handler = _find(here, step)
     todo = handler.plan()

@@ -138,9 +138,12 @@ def _corosync(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
 
 
 def _dlm(spec: ClusterSpec, hosts: Hosts) -> list[Problem]:
-    """Return why DLM cannot use several links. With one link, the hosts report none of this.
+    """Return the problems that keep DLM from using several corosync links.
 
-    Over TCP, the storage hangs when link 0 fails, because corosync goes on and nobody is fenced.
+    A cluster with one link has none, because its hosts do not report the facts checked here.
+
+    If DLM's TCP connections use only link 0, the storage hangs when that link fails. corosync
+    continues on the other links, so no node is fenced and the hang does not end.
     """
     protocol = spec.storage.dlm_protocol
     running = {host.locks_over for host in hosts.values()} - {""}

@@ -23,8 +23,8 @@ _JOINING = 1800  # seconds; the nodes of a new cluster start their highstates wh
 class Node:
     """The node for which an SLS is rendered.
 
-    ``awaits_disks`` is True in a preview before its login to the SAN. In a deployment that skips
-    steps, ``due`` is step ID -> the nodes that run it.
+    ``awaits_disks`` is True in a preview if the node has not logged in to the SAN yet. ``due`` maps
+    each step ID to the nodes that run that step; it is None if no steps are skipped.
     """
 
     name: str
@@ -110,7 +110,10 @@ def _held() -> High:
 
 
 def _highstate(spec: ClusterSpec, node: Node, rows: Sequence[NodeSls]) -> High:
-    """Return states that include ``rows``, and wait where the orchestration has a health check."""
+    """Return the states of a highstate, which include the SLS files in ``rows``.
+
+    Where the orchestration would run a health check, these states wait on the node instead.
+    """
     known = {step.id: _requisite(step.state, step.id) for row in rows for step in node.steps(row)}
     known |= {row.name: {"sls": row.sls} for row in rows}
     known[node_steps.JOINED] = _requisite("kvmha.members_present", node_steps.JOINED)

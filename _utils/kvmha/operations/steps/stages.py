@@ -43,7 +43,7 @@ class MasterPlanner(Protocol):
         """Plan the rolling restart of the cluster services."""
 
     def old_sbd_disks(self) -> Part | None:
-        """Plan the end of a change of SBD disks; None if an earlier row is refused."""
+        """Plan the end of a change of SBD disks; None if the deployment is already refused."""
 
     def former_filesystems(self) -> Part:
         """Plan to unmount the filesystems that have left the pillar."""
@@ -62,9 +62,11 @@ class MasterPlanner(Protocol):
 class MasterStep:
     """A deployment step that runs on the master, as the Salt state ``state`` with ``options``.
 
-    It has a ``plan`` unless it only checks or records. That may build on the nodes' plans of the
-    step ``on_nodes``. It is due if it ``is_always`` due, if its plan has changes, or with a
-    trigger in ``due_with``. One with a ``gate`` is also due while that health check fails.
+    ``plan`` is the function that plans the step; it is None if the step only checks or records
+    something. ``on_nodes`` is a node step whose plans that function may use.
+
+    The step runs in any of these cases: ``is_always`` is set, its plan has changes, the deployment
+    sets off a trigger listed in ``due_with``, or the health check named by ``gate`` fails.
     """
 
     id: str

@@ -24,12 +24,15 @@ def run_states(
     sls: str = "",
     pillar: dict[str, Any] | None = None,
 ) -> dict[str, Any]:
-    """Run ``sls`` on ``minions``; return ``result``, ``changes`` and ``comment`` of all together.
+    """Run ``sls`` on ``minions``; return the combined ``result``, ``changes`` and ``comment``.
 
-    Replaces the state ``salt.state``, whose answers any minion can forge. ``pillar`` is merged with
-    the minions' own. ``minions`` defaults to the leader. Only due steps run, and the notes of
-    ``plan`` list unplanned changes. Nodes refuse a pillar that differs from the master's, and any
-    disruption beyond the plan.
+    This replaces the state ``salt.state``, whose answers any minion can forge. ``pillar`` is merged
+    with each minion's own pillar. ``minions`` defaults to the leader, the node that runs the
+    cluster-level steps.
+
+    Only the steps that the deployment's plan has selected are run. Changes that were made without
+    being planned are listed as notes under the result's key ``plan``. A node refuses to run if its
+    pillar differs from the master's, or if it would cause more disruption than was planned.
     """
     digest, cluster = master.cluster(None)
     decided = decisions(master.run)

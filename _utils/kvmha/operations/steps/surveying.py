@@ -43,10 +43,13 @@ def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[
 def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "") -> Survey:
     """Query the nodes for their facts and plans.
 
-    kvmha's modules are first synced to new nodes, and then to nodes that have other code or fail,
-    as any older release does. This waits for state runs left over from a killed run. It does not
-    wait for hosts that are offline or out of service, except ``needed``, and only once for a minion
-    that does not respond.
+    kvmha's modules are first synced to new nodes. After a first query, they are also synced to
+    nodes that run other code or return an error. A node with an older release always does one or
+    the other.
+
+    This waits for state runs left over from a killed run. It does not wait for hosts that are
+    offline or out of service, except for the host named in ``needed``. A minion that does not
+    respond is waited for only once.
     """
     nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
@@ -98,7 +101,8 @@ def _ask(
 ) -> Survey:
     """Query the nodes in service once for their facts and plans.
 
-    A host that is offline, or was ``unheard`` a moment ago, may still be up: it gets a ping.
+    ``unheard`` lists the hosts that did not respond to the previous query. Such a host, or one that
+    the cluster reports as offline, may still be up. It is pinged, and queried again if it replies.
     """
     master, began = nodes.master, nodes.master.world.clock()
     names = master.in_service(cluster)

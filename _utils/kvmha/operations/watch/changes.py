@@ -126,7 +126,10 @@ def _partition_text(now: Snapshot, partition: Partition) -> str:
 
 
 def _node_changes(old: ObservedNode, new: ObservedNode) -> Iterator[tuple[str, bool]]:
-    """Yield (text, is bad) for each change of a node; good states only as a recovery."""
+    """Yield (text, whether it is bad news) for each change of a node.
+
+    A healthy state is reported only when the node returns to it.
+    """
     yield from _daemon("corosync", known(old.membership), known(new.membership))
     yield from _daemon("pacemaker", known(old.crm), known(new.crm))
     if network := known(new.network):

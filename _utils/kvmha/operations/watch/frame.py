@@ -32,7 +32,8 @@ class Line:
 class Frame:
     """One screen of ``kvmha.watch``, laid out for the terminal's size each time it is drawn.
 
-    ``places`` maps VMs and addresses to (hosts, state). ``drill`` is empty unless a drill runs.
+    ``places`` maps each VM and virtual IP address to (hosts, state). ``drill`` describes the
+    running drill, a deliberate failure that tests the cluster; it is empty if none runs.
     """
 
     title: str

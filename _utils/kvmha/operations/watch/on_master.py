@@ -30,11 +30,13 @@ def follow(
     silent: float = 0,
     light: bool = False,
 ) -> dict[str, Any]:
-    """Poll the cluster every ``interval`` seconds and show changes; return the count as ``looks``.
+    """Poll the cluster every ``interval`` seconds, and show its changes.
 
-    Ends after ``count`` polls, or with Ctrl-C. A node times out ``silent`` seconds after the
-    others. ``light`` polls read no shared disk, and so show no serial heartbeat. See
-    ``kvmha.operations.watch.watch``. Changes nothing.
+    Ends after ``count`` polls, or with Ctrl-C. Returns the number of polls under the key ``looks``.
+    Once the other nodes have responded, a poll waits ``silent`` more seconds for a slow node.
+
+    With ``light``, no shared disk is read. The heartbeats that guests write to their serial logs
+    are then not shown. See ``kvmha.operations.watch.watch``. Changes nothing.
     """
     pillar, cluster = master.cluster(spec)
     nodes = Nodes.of(master, pillar, cluster, silent or cluster.deadlines.check.total_seconds())

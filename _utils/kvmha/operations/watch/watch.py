@@ -29,8 +29,9 @@ Drill = Callable[[], "DrillRecord | None"]
 class Watch:
     """Turns successive snapshots of a cluster into events, and keeps the latest state.
 
-    ``vips`` are names -> addresses, ``serial`` the VMs whose heartbeat is their serial output;
-    ``drill`` is the record of the drill in progress.
+    ``vips`` maps the names of virtual IP addresses to the addresses. ``serial`` lists the VMs that
+    write a heartbeat to their serial console. ``drill`` is the record of the running drill, a
+    deliberate failure that tests the cluster.
     """
 
     def __init__(self, vips: Mapping[str, str] | None = None, serial: Collection[str] = ()) -> None:
@@ -52,11 +53,11 @@ class Watch:
         return events
 
     def drilled(self, record: DrillRecord | None, time: float) -> list[Event]:
-        """Return events for the progress of the newest drill, ``record``, since the last call.
+        """Return events for the progress that the newest drill has made since the last call.
 
-        A running drill has the verdict ``interrupted``, so that its record is correct after a
-        crash. The record found at the first call is followed only from its next step, if there is
-        one.
+        ``record`` is that drill's record. Its verdict is ``interrupted`` even while the drill runs,
+        so that the record is correct after a crash. The first call therefore cannot know whether
+        the drill still runs. A drill found then is reported only once it adds a step.
         """
         if record is None:
             self._last_step = self._last_step or ("", 0)

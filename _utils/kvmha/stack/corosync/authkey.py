@@ -1,4 +1,4 @@
-"""corosync's key on the Salt master: made once, readable for the master alone."""
+"""Creates and stores corosync's authkey on the Salt master, readable only by the master's user."""
 
 from __future__ import annotations
 
@@ -16,18 +16,19 @@ _LENGTH = 256
 
 
 def path_of(config_dir: str | Path, cluster: str) -> Path:
-    """Return where the key of ``cluster`` is kept below the master's configuration.
+    """Return the path of the authkey of ``cluster``, below the master's configuration directory.
 
-    ``_pillar/kvmha_pillar.py`` knows the same place, without this library.
+    ``_pillar/kvmha_pillar.py`` builds the same path itself, because it does not use this library.
     """
     return Path(config_dir, "kvmha", cluster, "authkey")
 
 
 @contextmanager
 def alone(config_dir: str | Path, *, owner: str = "") -> Iterator[None]:
-    """Keep other processes from changing keys and members meanwhile: the master makes some, too.
+    """Lock the clusters' authkeys and member lists against other processes, for a ``with`` block.
 
-    It does so for minions that a form makes nodes, see ``_pillar/kvmha_pillar.py``.
+    The Salt master writes them too, in ``_pillar/kvmha_pillar.py``. It does so when a minion
+    becomes a node through form data, as on SUSE Multi-Linux Manager.
     """
     folder = Path(config_dir, "kvmha")
     files.make_folder(folder, mode=0o700, owner=owner)
@@ -54,9 +55,10 @@ def renew(path: Path, *, owner: str = "") -> None:
 
 
 def sign(path: Path, challenge: str) -> str:
-    """Return what only a holder of the key in ``path`` can say to ``challenge``; empty without.
+    """Return the HMAC of ``challenge`` with the key in ``path``; "" if that file is missing.
 
-    It tells nothing of the key: that is random, so that no guess can be tried.
+    The result proves possession of the key without revealing it. The key is random, so it cannot be
+    found by testing guesses against the result.
     """
     if not path.exists():
         return ""
@@ -64,7 +66,7 @@ def sign(path: Path, challenge: str) -> str:
 
 
 def keep(path: Path, data: bytes, *, mode: int, owner: str = "") -> None:
-    """Write a file of ours on the master, in folders that nobody but ``owner`` can look into."""
+    """Write ``data`` to ``path`` on the master, in folders that only ``owner`` can access."""
     for folder in (path.parent.parent, path.parent):
         files.make_folder(folder, mode=0o700, owner=owner)
         if owner:

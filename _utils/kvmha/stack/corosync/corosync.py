@@ -298,7 +298,8 @@ def _self_fencing() -> int:
 def _conf(path: Path, read: Callable[[Path, limits.Limit], str | None] = files.read) -> str | None:
     """Read the corosync.conf at ``path``; return None if the file does not exist.
 
-    Refuses other kinds of files, because errors and notes quote lines and are sent to the master.
+    A file at a non-default path is refused unless it looks like a corosync.conf. Errors and notes
+    quote the file's lines and are sent to the master, so they could leak any other file.
     """
     try:
         text = read(path, limits.COROSYNC_CONF)
@@ -352,7 +353,7 @@ def sha256(data: str | bytes) -> str:
 
 
 def is_running(runner: Runner) -> bool:
-    """Tell whether corosync runs here; a missing program means that it does not."""
+    """Return True if corosync runs here; False also if its tools are not installed."""
     done = runner.attempt(["corosync-cmapctl", "-g", "totem.version"])
     return done is not None and done.returncode == 0
 
@@ -368,8 +369,9 @@ def quorum(runner: Runner, path: Path = CONF) -> format_tools.Quorum | None:
 def status(runner: Runner, path: Path = CONF) -> dict[str, Any]:
     """Return this node's view of quorum, members and links. Runs at most two commands.
 
-    Keys: running, quorate, votes, expected_votes, members (names, ids where there are none),
-    links ({number: {node id: state}}) and conf_sha256 (equal on all nodes of a cluster).
+    Keys: running, quorate, votes, expected_votes, members (node names, or the id of a node without
+    a name), links ({number: {node id: state}}) and conf_sha256 (the hash of corosync.conf, which is
+    equal on all nodes of a cluster).
     """
     text = files.read(path)
     stopped: dict[str, Any] = {

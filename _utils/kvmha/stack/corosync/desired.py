@@ -231,7 +231,7 @@ def _set_cluster_settings(builder: _Builder, spec: ClusterSpec) -> None:
 
 
 def _fit_device(builder: _Builder, spec: ClusterSpec) -> None:
-    """Shorten the qdevice's timeouts for as long as the watchdog timeout requires it."""
+    """Shorten the qdevice's timeouts if the watchdog timeout requires that; otherwise undo it."""
     sync = timeouts.derive(spec).sync_timeout
     short = str(timeouts.SHORT_DEVICE_TIMEOUT // MILLISECOND)
     is_short = sync < timeouts.SYNC_TIMEOUT
@@ -256,7 +256,10 @@ def implied(document: Section, *, is_old: bool) -> dict[str, str]:
 
 
 def _keep_spelling(builder: _Builder, spec: ClusterSpec, observed: Section) -> None:
-    """Revert edits that only spell out defaults, node names or addresses of ``observed``."""
+    """Undo the edits that would change only the notation of the existing file, ``observed``.
+
+    Such edits write out a default value, add a node's name, or replace a host name by an address.
+    """
     was, now = format_conf.flatten(observed), format_conf.flatten(builder.document)
     defaults = implied(observed, is_old=not spec.corosync.knet)
     silent = {f"totem.{key}": value for key, value in defaults.items()}

@@ -33,7 +33,10 @@ _MERGED = frozenset({"totem.interface", "logging.logger_subsys"})
 
 @dataclass
 class Entry:
-    """``key: value``; a comment has the key ``#``. ``line`` is where it was read, or 0."""
+    """One ``key: value`` line of corosync.conf; a comment is an entry with the key ``#``.
+
+    ``line`` is the line number in the parsed file, or 0 for an entry that was added later.
+    """
 
     key: str
     value: str
@@ -79,8 +82,9 @@ class Section:
 def parse(text: str) -> Section:
     """Parse the text of a corosync.conf; unknown sections and keys are kept as they are.
 
-    Raises InvalidInput with every line that corosync 3 would refuse, and those that are
-    not UTF-8 (``surrogateescape``d in ``text``) outside of comments.
+    Raises InvalidInput, which lists every line that corosync 3 would refuse. It also lists lines
+    with invalid UTF-8, unless they are comments. Such bytes appear in ``text`` as the surrogates of
+    Python's ``surrogateescape``.
     """
     limits.COROSYNC_CONF.check(len(text), FILE)
     refuse_encoding(text, FILE)

@@ -89,7 +89,7 @@ def repair(runner: Runner, filesystem: Filesystem) -> Outcome:
 def _run(runner: Runner, filesystem: Filesystem, command: Sequence[str]) -> Outcome:
     """Run ``command`` on the filesystem's device, and evaluate its output.
 
-    The program writes directly to the log file, so that it survives if the minion is killed.
+    The output goes directly to the log file, so that fsck keeps running if the minion is killed.
     """
     argv, path = [*command, filesystem.device], log_of(filesystem)
     runner.run(["blockdev", "--flushbufs", filesystem.device])  # other hosts have written to it

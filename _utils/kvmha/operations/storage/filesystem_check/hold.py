@@ -1,6 +1,7 @@
-"""The location constraint that keeps a filesystem unmounted during its check.
+"""Adds and removes the location constraint that keeps a filesystem unmounted during its check.
 
-The VMs on it stop and start with it, and keep their target roles.
+Pacemaker stops the filesystem's VMs before the unmount, and starts them again after the mount.
+Their target roles are not changed.
 """
 
 from __future__ import annotations

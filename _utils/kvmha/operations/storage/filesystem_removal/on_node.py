@@ -66,7 +66,10 @@ def plan(here: NodeContext, resource: str) -> Plan:
 
 @acts
 def remove(here: NodeContext, resource: str) -> None:
-    """Unmount the filesystem everywhere, with its own timeout; then delete ``resource``."""
+    """Unmount the filesystem on all nodes by stopping ``resource``; then delete the resource.
+
+    The stop comes first, so that the resource's own stop timeout applies to the unmount.
+    """
     stop(here.runner, resource)
     for item in pacemaker.status(here.runner)["resources"]:
         if item["id"] == resource.removesuffix("-clone") and item["nodes"]:

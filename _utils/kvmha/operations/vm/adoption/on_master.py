@@ -35,7 +35,10 @@ def apply(
     confirm: str = "",
     test: bool = False,
 ) -> dict[str, Any]:
-    """Adopt ``vm`` from ``node``, by default its only host; see ``salt-run kvmha.adopt_vm``."""
+    """Put ``vm`` under the cluster's control; see ``salt-run kvmha.adopt_vm``.
+
+    ``node`` is the host to take the VM from. It can be omitted if only one host has the VM.
+    """
     work = partial(_plan, vm=vm, node=node, live=live, filesystem=filesystem)
     title = f"the adoption of {vm}"
     return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node, needs=NEEDS)

@@ -46,7 +46,8 @@ class Originals:
     def obstacles(self, vm: str, copies: Sequence[Copy], begun: Sequence[Copy]) -> Iterator[str]:
         """Yield the reasons why ``copies`` cannot be made.
 
-        Files of the ``begun`` copies of an interrupted run do not count: they are deleted first.
+        ``begun`` lists the copies that an interrupted run has started. Their files are no obstacle,
+        because they are deleted before the copying starts again.
         """
         ours = {it.new for it in begun}
         for it in copies:

@@ -1,7 +1,9 @@
-"""The adoption of a VM as a task on its host. ``item`` is the VM's entry for the pillar's ``vms``.
+"""Puts an existing VM under the cluster's control, in a background task on the VM's host.
 
 One task runs all steps, so that interrupting the command cannot leave a VM on a cluster filesystem
 without Pacemaker's knowledge.
+
+In all functions, the argument ``item`` is the VM's entry for the pillar's ``vms``.
 """
 
 from __future__ import annotations
@@ -123,7 +125,8 @@ def _resource(here: NodeContext, vm: str, item: dict[str, Any]) -> DesiredCib:
 def _manage(here: NodeContext, vm: str, folder: str, *, live: bool) -> None:
     """Let Pacemaker manage ``vm``.
 
-    With ``live``, first wait until its probe has found the VM here, or it would start the VM again.
+    With ``live``, first wait until Pacemaker's probe has found the VM running here. Otherwise
+    Pacemaker would start the VM a second time.
     """
 
     def unseen() -> str:

@@ -1,4 +1,4 @@
-"""The consoles of a VM that runs on this host."""
+"""Finds the consoles of a VM that runs on this host, and reads their log and screen."""
 
 from __future__ import annotations
 
@@ -24,10 +24,12 @@ _LINES, _BYTES = 10, 4096
 class Consoles:
     """The serial and graphical consoles of a running VM.
 
-    ``is_interactive`` means that the serial console is a pty; ``output`` is the end of its ``log``
-    file. ``screen`` is ``vnc``, ``spice`` or empty, and listens on ``address``: a socket or
-    HOST:PORT. ``png`` is a screenshot in base64, encrypted for the master, since any caller could
-    request it.
+    ``is_interactive`` is True if the serial console is a pty. ``log`` is the path of that console's
+    log file, and ``output`` holds the file's last lines.
+
+    ``screen`` is the type of the graphical console: ``vnc``, ``spice`` or empty. ``address`` is the
+    socket or HOST:PORT on which it listens. ``png`` is a screenshot in base64. Any caller could
+    request a screenshot, so it is encrypted, and only the master can read it.
     """
 
     is_interactive: bool = False

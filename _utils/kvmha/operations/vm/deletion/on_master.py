@@ -83,6 +83,7 @@ def _step(job: Job, vm: str) -> JobStep:
 def _deleted(job: Job) -> dict[str, float]:
     """Return the time at which each VM was deleted.
 
-    The times are floats: for a VM named ``version``, an integer would read as the format's version.
+    The times are stored as floats because a VM may be named ``version``. An integer under that key
+    would be mistaken for the version of the file format.
     """
     return job.master.record(job.cluster, _DELETED, dict[str, float]) or {}

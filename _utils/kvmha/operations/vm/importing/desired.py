@@ -46,10 +46,10 @@ class Drivers:
 class Survey:
     """A node's findings about the VM to import, and the progress of earlier runs.
 
-    ``stamp`` identifies the source files. ``unverified`` are the files whose checksums are still to
-    be verified, and ``copied`` the disks that an earlier run has finished. ``imported`` is set once
-    the VM's folder exists. ``twin`` names a VM that already has the source's UUID; ``machine`` then
-    has none.
+    ``stamp`` identifies the source files. ``unverified`` lists the files whose checksums have not
+    been verified yet. ``copied`` lists the disks that an earlier run has finished. ``imported`` is
+    set once the VM's folder exists. ``twin`` names another VM that already has the source's UUID.
+    In that case the UUID is left out of ``machine``.
     """
 
     machine: Machine
@@ -149,7 +149,10 @@ def hardware(survey: Survey) -> Iterator[str]:
 
 
 def obstacles(machine: Machine, *, has_drivers: bool) -> Iterator[str]:
-    """Yield reasons not to import ``machine``. ``has_drivers``: it has or gets virtio drivers."""
+    """Yield the reasons why ``machine`` cannot be imported.
+
+    ``has_drivers`` is True if the guest has virtio drivers, or gets them during the import.
+    """
     if not machine.memory:
         yield "the descriptor has no memory size (hint: export the VM again)"
     if not machine.disks:

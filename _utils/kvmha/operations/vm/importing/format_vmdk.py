@@ -1,5 +1,6 @@
-"""VMDK: the header of a sparse file, and the descriptor that names extents and a parent.
+"""Parses and checks VMDK disks: the header of a sparse file, and the text descriptor.
 
+The descriptor lists the files (extents) that hold the disk's data, and may name a parent disk.
 Sources: VMware's Virtual Disk Format 5.0, and block/vmdk.c of QEMU.
 """
 
@@ -65,8 +66,8 @@ def header(head: bytes) -> Header | None:
 def is_whole(read: Read, length: int) -> bool:
     """Return True unless a sparse VMDK of ``length`` bytes is truncated or has a damaged header.
 
-    QEMU reads zeros past the end of a file. ``qemu-img check`` misses lost grain tables, and a
-    truncated last grain.
+    QEMU would not notice a truncation, because it reads zeros past the end of a file. Even
+    ``qemu-img check`` misses lost grain tables, and a truncated last grain (block of data).
     """
     head = read(0, SECTOR).ljust(SECTOR, b"\0")
     first = header(head)

@@ -1,4 +1,4 @@
-"""VMware's VMX file."""
+"""Parses VMware's VMX configuration file into the description of a VM to import."""
 
 from __future__ import annotations
 

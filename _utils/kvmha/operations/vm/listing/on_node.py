@@ -92,7 +92,8 @@ def _details(here: NodeContext, vms: Sequence[Vm], running: Sequence[str]) -> di
 def _addresses(here: NodeContext, vms: Sequence[str]) -> dict[str, tuple[str, ...]]:
     """Query the guest agents of ``vms`` for their IP addresses, in one virsh call.
 
-    virsh continues after a failed command, and the last command, ``echo``, cannot fail.
+    An agent that fails does not make the call fail: virsh continues after a failed command, and
+    exits with the status of the last one, which is an ``echo``.
     """
     mark = uuid.uuid4().hex  # random, so that a guest cannot use it as an interface name
     commands = (f"domifaddr {shlex.quote(vm)} --source agent; echo {mark}" for vm in vms)

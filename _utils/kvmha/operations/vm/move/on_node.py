@@ -45,7 +45,7 @@ def plan(here: NodeContext, vms: tuple[str, ...], to: str) -> Plan:
 
 @acts
 def move(here: NodeContext, vms: tuple[str, ...], to: str, approved: Plan) -> Plan:
-    """Move ``vms``; their locks keep a scheduled backup from beginning meanwhile."""
+    """Move ``vms`` to the node ``to``, holding their locks so that no scheduled backup begins."""
     edit = partial(_propose, here, vms, to)
     with vm_locks(folders_in(here, approved), f"a move to {to}"):
         done = transition(here.runner, edit, no_worse_than(approved), here.tell)

@@ -15,10 +15,10 @@ from kvmha.stack.vms.libvirt.blocks import Blocks
 
 
 class Disks(Handler):
-    """Updates the disks, firmware state and seed disks of the VMs that run on this node.
+    """Updates the disks, firmware state and cloud-init seed disks of the VMs running on this node.
 
-    Within a deployment it copies no disks: the deployment's last step does that, without the
-    cluster's lock.
+    When a deployment calls this handler, it copies no disks. The deployment's last step copies them
+    instead, without holding the cluster's lock.
     """
 
     def plan(self) -> Plan:

@@ -44,7 +44,7 @@ def plan(here: NodeContext) -> Plan:
 
 
 def is_relocation(change: Change) -> bool:
-    """Return True for a change of ``plan``."""
+    """Return True if ``change`` moves a VM to another filesystem."""
     return (change.at.kind, change.at.key) == ("domain", "filesystem")
 
 
@@ -75,7 +75,7 @@ def _plans(here: NodeContext) -> Iterator[Plan]:
 
 
 def machine_of(here: NodeContext, name: str) -> Machine:
-    """Return the VM ``name`` where it is now, with its disks where they are to be."""
+    """Return the VM ``name``, with its folder at the old location and its disks at the new one."""
     spec = homes.under_way(homes.with_current_filesystems(here.cluster))
     return Machine(here.runner, spec, vm_named(spec, name), Guest(here.runner, here.uri, name))
 
@@ -112,7 +112,7 @@ def of_vm(machine: Machine) -> Plan:
 
 
 def held_open(machine: Machine, running: Element) -> list[str]:
-    """Return the names of the files in the folder that only a restart releases."""
+    """Return the names of the files in the VM's folder that it keeps open until it restarts."""
     spec, vm = machine.cluster, machine.vm
     free = {seed_path(spec, vm), *staying(machine), *(it.old for it in places.copies(spec, vm))}
     names = {Path(path).name for path in folders.named(running, str(machine.folder)) - free}
@@ -156,7 +156,10 @@ def _refuse_unfit(machine: Machine, running: Element | None) -> None:
 
 
 def _refuse_fixed_paths(spec: ClusterSpec, vm: Vm) -> None:
-    """After the move, nothing would keep their filesystem mounted for the VM."""
+    """Raise Refused if the pillar gives ``vm`` a full path on the filesystem that the VM leaves.
+
+    After the move, nothing would keep that filesystem mounted for the VM.
+    """
     entry, mount = homes.wanted(spec, vm), str(Path(spec.folder_of(vm)).parent)
     paths = folders.named(build(spec, entry), mount)
     paths |= {str(it) for it in vm.params.values() if str(it).startswith(f"{mount}/")}

@@ -1,4 +1,8 @@
-"""The CIB changes for moving a VM to another filesystem: ``config``, constraints, a short stop."""
+"""Edits the CIB when a VM moves to another filesystem.
+
+The edits point the resource's ``config`` parameter at the new folder, update its constraints, and
+keep the VM stopped for a short time if that is needed.
+"""
 
 from __future__ import annotations
 
@@ -101,8 +105,8 @@ def _point(root: Any, spec: ClusterSpec, vm: Vm) -> None:
 def _between_switches(runner: Runner) -> str:
     """Wait until no other live change of a resource definition is in progress; return the CIB.
 
-    Such a change keeps resources unmanaged for a while, and the end of one would undo that for the
-    other.
+    Such a change keeps resources unmanaged for a while. If two overlapped, the first to finish
+    would make the resources managed again while the second still needs them unmanaged.
     """
     text = ""
 

@@ -152,8 +152,9 @@ def apply(
 ) -> Plan:
     """Restart ``vm`` as planned in ``todo``, and return the changes made.
 
-    If this process dies, the VM starts after ``seconds``. ``force`` cuts its power, if it runs
-    here. Raises KvmhaError when the VM did not stop or did not start.
+    The constraint that stops the VM expires after ``seconds``, so the VM starts again even if this
+    process dies. With ``force``, a VM that runs on this node is powered off instead of shut down.
+    Raises KvmhaError when the VM did not stop or did not start.
     """
     resource, began, stopped = vm_resource(vm), time.monotonic(), Plan()
     approved = no_worse_than(todo)

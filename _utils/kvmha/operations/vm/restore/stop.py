@@ -1,4 +1,7 @@
-"""Stopping a VM for its restore, wherever it runs after hours of copying. See ADR 54."""
+"""Stops a VM so that a backup can replace its files. See ADR 54.
+
+Copying the backup can take hours, and the VM may be running on another node by then.
+"""
 
 from __future__ import annotations
 

@@ -122,7 +122,7 @@ class Restore:
 
     @property
     def late_disks(self) -> list[Destination]:
-        """The disks that can be written only after the VM stops, as their old data is lost."""
+        """The disks that are written only after the VM stops, because that destroys their data."""
         return [disk for disk in self.disks if disk.is_device or self.request.delete_first]
 
     @property
@@ -248,7 +248,8 @@ def _before(folder: Path) -> RestoreRecord:
 def _folder(cluster: ClusterSpec, name: str, listed: Vm | None, saved: domain.Element) -> Path:
     """Return the folder for the restored VM; raise Refused unless its filesystems are mounted.
 
-    The pillar decides. Otherwise it is where the VM is or was, or else on the first filesystem.
+    If the pillar lists the VM, it determines the filesystem. Otherwise the first of these is used:
+    the filesystem that has the VM now, the one that had it at the backup, or the cluster's first.
     """
     filesystems = cluster.storage.filesystems
     if not filesystems:

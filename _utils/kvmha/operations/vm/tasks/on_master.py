@@ -1,6 +1,7 @@
 """Listing and cancelling the VMs' background tasks, such as backups and clones. See ADR 72.
 
-Neither takes the cluster's lock, and one node for each filesystem is enough.
+Neither operation takes the cluster's lock. The tasks are recorded on the shared filesystems, so it
+is enough to query one node for each filesystem.
 """
 
 from __future__ import annotations
@@ -91,8 +92,9 @@ def cancel(master: Master, vms: Sequence[str], *, test: bool) -> dict[str, Any]:
 def _end_installer(job: Job, found: _Found, *, test: bool) -> Plan:
     """Clean up after a VM's interrupted installation.
 
-    The host that ran it does that, unless it is known to run no installer: it may be off, or in
-    standby.
+    The cleanup runs on any host where the installer VM is still running. It also runs on the
+    installation's host if that host is online and its VMs are unknown. Otherwise the node that
+    found the task cleans up, since the installation's host may be off or in standby.
     """
     reader, mount, task = found
     if not test:

@@ -51,8 +51,9 @@ def make_way(here: NodeContext, vm: str) -> Plan:
 
 @acts
 def vacate(here: NodeContext, reason: str, force: bool = False) -> Plan:
-    """Cancel the VM tasks on this node, and wait for its other VM jobs to end, or raise TimedOut.
+    """Cancel this node's background tasks on VMs, such as backups, and wait until no VM is busy.
 
+    Short operations on a VM are not cancelled, only waited for. Raises TimedOut if a VM stays busy.
     Without ``force``, raises Refused for a task that must not be cancelled automatically.
     """
     domains = Libvirt(here.runner, here.uri).domains()
