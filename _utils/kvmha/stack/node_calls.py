@@ -1,8 +1,9 @@
-"""The functions of this library that the master can call on a node. See ADR 51.
+"""Lets the master call functions of this library on a node. See ADR 51.
 
-Such a function is marked with ``looks``, ``acts`` or ``lasts``, and takes a ``NodeContext`` or a
-``Minion`` first. Its other arguments and its result travel as plain data, and are checked against
-their annotations on arrival. Every call imports this file, so it imports little.
+Such a function has one of the decorators ``looks`` (read-only), ``acts`` (changes the node) or
+``lasts`` (long-running). Its first argument is a ``NodeContext`` or a ``Minion``. Its other
+arguments and its result travel as plain data, and are checked against their annotations on arrival.
+Every call imports this file, so keep its own imports few.
 """
 
 from __future__ import annotations
@@ -82,7 +83,8 @@ class Minion:
     def _matching_document(self) -> Mapping[str, Any]:
         """Return the pillar data that matches ``digest``, or raise PillarDiffers.
 
-        During an acceptance test, the master's version has one more VM. See ADR 105.
+        During an acceptance test, the master adds a test VM to its copy of the pillar data. If the
+        digest does not match, it is therefore compared again with that VM added. See ADR 105.
         """
         try:
             return own_document(self.pillar, self.digest or None)
@@ -134,7 +136,10 @@ def vm_named(cluster: ClusterSpec, name: str) -> Vm:
 
 
 def vms_named(cluster: ClusterSpec, names: Sequence[str]) -> list[Vm]:
-    """Return the VMs ``names``; raise KvmhaError unless there are some, and the pillar has all."""
+    """Return the pillar's VM for each of ``names``.
+
+    Raises KvmhaError if ``names`` is empty, or if a name is not in the pillar.
+    """
     if not names:
         raise KvmhaError("no VM was named", hint="salt-run kvmha.vms lists them")
     return [vm_named(cluster, name) for name in names]
@@ -155,7 +160,8 @@ def acts(function: F) -> F:
 def lasts(function: F) -> F:
     """Mark ``function`` as a long-running task that the master can start on a node. See ADR 72.
 
-    It is confirmed like ``acts``, but locks its VM, and no other job waits for it.
+    As with ``acts``, the master must pass the cluster's name. Unlike an ``acts`` call, a task locks
+    the VM that it works on, and other kvmha commands do not wait for the task to finish.
     """
     _ENTRIES[function] = "task"
     return function
@@ -208,7 +214,11 @@ def answer(
 
 
 def _act(minion: Minion, action: Callable[[], object]) -> object:
-    """Run ``action``. Notify of a failed task, since the command may be gone by then."""
+    """Run ``action`` and return its result; if that is a plan, mask the secrets in its notes.
+
+    If a long-running task fails meanwhile, a notification is sent. The command on the master that
+    started the task may have exited by then, and could not report the failure.
+    """
     from kvmha.stack.vms.files.tasks import record, tasks  # noqa: PLC0415
 
     def notify(task: record.TaskRecord) -> None:
@@ -261,9 +271,10 @@ def _typed(hint: Any, value: Any) -> Any:
 
 
 def at_work(salt: Mapping[str, Callable[..., Any]]) -> list[str]:
-    """Return the state runs and kvmha jobs that are running on this minion, by Salt function.
+    """Return the Salt function names of the state runs and kvmha jobs running on this minion.
 
-    They continue when the run on the master is killed. ``salt`` is ``__salt__``.
+    These keep running even if the command that started them on the master is killed. ``salt`` is
+    ``__salt__``.
     """
     names = {job["fun"] for job in salt["saltutil.is_running"]("*")}
     return sorted(name for name in names if name.startswith(AT_WORK))

@@ -45,7 +45,10 @@ _ON_OFF = frozenset(
 
 @immutable
 class Option:
-    """A corosync option: its pillar key (``place``), its path in the file, and its schema."""
+    """One corosync option, with its pillar key, its path in corosync.conf and its schema.
+
+    ``place`` holds the parts of the pillar key, and ``meta`` holds the schema.
+    """
 
     place: tuple[str, ...]
     path: str
@@ -116,8 +119,8 @@ def scalar(value: str | int | bool) -> str:
 def pillar_value(option: Option, text: str) -> Any:
     """Convert the corosync.conf value ``text`` to the pillar value of ``option``.
 
-    Returns None if ``text`` has the wrong type, or would be written back in another spelling. Only
-    a mapping with arbitrary keys can hold such a value.
+    Returns None if ``text`` has the wrong type, or would be written back in another spelling. The
+    pillar can then hold that value only in a mapping with arbitrary keys, not under ``option``.
     """
     value: Any = text
     is_number = text.isdecimal() and len(text) <= 20  # corosync's have at most 64 bits

@@ -131,7 +131,7 @@ def addresses_reach_others(spec: ClusterSpec) -> Iterator[Problem]:
 def links_are_as_many(spec: ClusterSpec) -> Iterator[Problem]:
     """Require the same number of links on every node.
 
-    Source: corosync.conf(5), ringX_addr; a node without a link's address cannot use it.
+    Source: corosync.conf(5), ringX_addr. A node can use a link only if it has an address on it.
     """
     if not spec.nodes:
         return

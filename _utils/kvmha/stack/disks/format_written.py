@@ -1,4 +1,4 @@
-"""The file in a VM's directory that records which of its disks kvmha has initialized."""
+"""Defines ``disks.json``, which records in a VM's directory which disks kvmha has initialized."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ RECORD = "disks.json"
 class Written:
     """The contents of ``disks.json``: kvmha's progress in initializing a VM's disks.
 
-    ``disks`` has the write progress of each volume or device, and the format of each qcow2 file
-    that was created, by its path. ``seed`` is the digest of the seed's files, ``install`` the state
-    of the installer.
+    ``disks`` is keyed by path. For a volume or device, it records how far writing has progressed.
+    For a qcow2 file that was created, it records the format. ``seed`` is the digest of the files in
+    the VM's cloud-init seed. ``install`` is the state of the guest's installation.
     """
 
     disks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)

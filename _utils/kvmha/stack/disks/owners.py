@@ -1,7 +1,8 @@
 """Detects disks that are used twice under different names, which only a host can resolve.
 
 ``/dev/sdc``, ``/dev/mapper/mpathb`` and a name in ``/dev/disk/by-path`` may be one LUN. A
-partition, a logical volume and a loop device are backed by another device. Links share one file.
+partition, a logical volume and a loop device are backed by another device. Several symbolic or hard
+links may lead to the same file.
 """
 
 from __future__ import annotations
@@ -80,8 +81,9 @@ def refuse_doubled(spec: HasStorage, *devices: str) -> None:
 def given_up(spec: ClusterSpec) -> Iterator[str]:
     """Yield a problem for each disk in ``consent.overwrite`` that this host is using.
 
-    The node that overwrites a disk cannot see its use on other nodes. An outdated entry in the
-    pillar is ignored, since its stamp (a checksum of the disk) matches only the former content.
+    Each node must check this, because the node that overwrites a disk cannot see whether other
+    nodes use it. An entry includes a checksum of the disk. If the content has changed since, the
+    entry no longer permits anything, and is ignored.
     """
     for entry in spec.consent.overwrite:
         device, *stamps = entry.split()
@@ -94,7 +96,10 @@ def given_up(spec: ClusterSpec) -> Iterator[str]:
 
 
 class _Use(NamedTuple):
-    """A disk that the cluster or ``vm`` uses; ``rank`` is its place in the pillar."""
+    """One use of a disk, by the cluster itself or by the VM named in ``vm``.
+
+    ``rank`` numbers the uses in the order of the pillar.
+    """
 
     rank: int
     path: str
@@ -124,7 +129,10 @@ class _Disks:
                 self._above[key, item.shared].append(item)
 
     def rival(self, source: Source) -> _Use | None:
-        """Return the first other use of the disk ``source`` or of a device stacked with it."""
+        """Return the first use of the disk ``source`` by anything but its own VM, or None.
+
+        The use of a device above or below that disk, such as a partition, also counts.
+        """
         keys = self._keys(source.path)
         around = keys | _below(source.path, whole=True)
         kinds = (False,) if source.shared else (False, True)  # all VMs may have one CD
@@ -153,7 +161,8 @@ def _keys(path: str) -> Keys:
 def _below(path: str, *, whole: bool = False) -> Keys:
     """Return the identifiers of all devices and files that back the device at ``path``.
 
-    ``whole`` stops at logical volumes, since LVM keeps the volumes on one disk from overlapping.
+    With ``whole=True``, the search does not descend below a logical volume. Logical volumes on the
+    same disk never overlap, so sharing that disk is no conflict.
     """
     device = identity.number(path)
     return frozenset(_stack(device, whole=whole)) if device else frozenset()

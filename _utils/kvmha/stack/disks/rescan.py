@@ -19,7 +19,11 @@ _CHECK_PATHS = "check that all paths are up: multipath -ll"
 
 
 def plan(spec: ClusterSpec) -> Plan:
-    """Plan to rescan each disk that appears smaller than on the array or in a VM's pillar entry."""
+    """Plan to rescan each disk whose size in the kernel is too small.
+
+    The kernel's size is compared with the size on the storage array, or with the size that a VM's
+    pillar entry specifies.
+    """
     changes = (
         Change(
             Action.RUN,
@@ -48,7 +52,10 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
 
 
 def foreseen_size(path: str) -> int:
-    """Return a disk's size in bytes after a rescan. multipathd resizes only with all paths up."""
+    """Return the size in bytes that the disk at ``path`` would have after a rescan.
+
+    If a SAN path is down, this is the current size: multipathd resizes only with all paths up.
+    """
     offered = _size_on_array(path) if all(map(_is_usable, _paths(path))) else 0
     return max(_size(_folder(path)), offered)
 
@@ -68,7 +75,11 @@ def _too_small(spec: ClusterSpec) -> dict[str, int]:
 
 @cached_query
 def _size_on_array(path: str) -> int:
-    """Return a LUN's size in bytes on the array; 0 if unknown. Only SCSI caches an old size."""
+    """Return a LUN's size in bytes on the storage array; 0 if unknown.
+
+    For a device that is not SCSI, the kernel's size is returned, since only SCSI caches an old
+    size.
+    """
     for device in filter(_is_usable, _paths(path)):
         if not (device / "device/rescan").exists():
             return _size(device)

@@ -1,4 +1,4 @@
-"""The partitions, maps and arrays on top of this node's block devices, and their use."""
+"""Finds the partitions, maps and RAID arrays on this node's block devices, and their use."""
 
 from __future__ import annotations
 
@@ -13,9 +13,11 @@ _SYSFS = Path("/sys/dev/block")
 
 
 def user(number: str) -> str:
-    """Describe how the block device ``number`` (``8:16``) or one on top of it is used, or "".
+    """Describe how a block device, or a device on top of it, is used; empty if it is unused.
 
-    Examples: ``mounted at /x``, ``used as swap``, or ``held by dm-3`` if that holder is unused.
+    ``number`` is the device's MAJOR:MINOR, such as ``8:16``. Example results are ``mounted at /x``
+    and ``used as swap``. The result is ``held by dm-3`` if dm-3 is on top of the device, but is
+    neither mounted nor used as swap.
     """
     names = ", ".join(holders(number))
     return use(number) or (f"held by {names}" if names else "")
@@ -75,9 +77,10 @@ def _holders(number: str) -> list[Path]:
 
 
 def _uses() -> Iterator[tuple[str, str]]:
-    """Yield MAJOR:MINOR and use of each swap or mounted device; for duplicates, the last counts.
+    """Yield MAJOR:MINOR and a description of the use for each swap device and mounted device.
 
-    Btrfs mounts have their own device numbers, so the device is found by the mount source: proc(5).
+    A device may be yielded more than once; the caller should keep the last description. A Btrfs
+    mount reports a virtual device number, so its device is found by the mount source (proc(5)).
     """
     for line in (files.read("/proc/swaps") or "").splitlines()[1:]:
         yield identity.number(unescape(line.split()[0])), "used as swap"

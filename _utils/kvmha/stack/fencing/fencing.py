@@ -52,7 +52,10 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
 
 
 def _lost_disks(spec: ClusterSpec) -> list[str]:
-    """Return a problem if too few SBD disks are readable; the resource's monitor misses that."""
+    """Return a problem if too few SBD disks are readable for fencing to work.
+
+    The monitor operation of the SBD fencing resource does not detect this.
+    """
     readers = {disk: partial(sbd.read_disk, disk) for disk in spec.fencing.disks}
     readable, errors = at_once(readers, spec.deadlines.check.total_seconds())
     if spec.fencing.level(len(readable)) != LOST:

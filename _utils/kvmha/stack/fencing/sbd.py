@@ -1,4 +1,4 @@
-"""SBD on this node and on the shared disks."""
+"""Configures SBD on this node, initializes the shared SBD disks, and reports their status."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ def _observe(
 
 
 def _write_files(changes: Iterable[Change], root: Path) -> set[str]:
-    """Write or remove the whole files among ``changes``; return their paths."""
+    """Apply the changes that write or remove an entire file; return the paths of these files."""
     written = set()
     for change in changes:
         if not change.address.startswith("file:"):
@@ -124,9 +124,9 @@ def plan_devices(
 ) -> Plan:
     """Plan to write a header to each SBD disk that needs one.
 
-    Raises Refused if the consent to overwrite a disk is missing, and KvmhaError if a disk is
-    unreadable, unless sbd runs here and can do without it. The disks in ``taken`` are held
-    exclusively by this run, and are read by their kernel names.
+    Raises Refused if the consent to overwrite a disk is missing. Raises KvmhaError if a disk is
+    unreadable, unless sbd runs here and can work without that disk. ``taken`` has the disks that
+    this run has already opened exclusively. They are read by their kernel device names.
     """
     owners.refuse_doubled(spec, *spec.fencing.disks)
     observed = _observe_devices(runner, spec, taken or {})
@@ -138,9 +138,9 @@ def plan_devices(
 def apply_devices(runner: Runner, spec: ClusterSpec, expect: str | None = None) -> Plan:
     """Write the missing SBD headers. Run this on one node, for the whole cluster.
 
-    Foreign data, which the pillar consents to overwrite, is wiped first: data that ``sbd create``
-    leaves between its slots would be read as other nodes' slots. A disk counts as finished once it
-    has a header, which sbd writes first.
+    Existing data on a disk is wiped first, which requires consent in the pillar. ``sbd create``
+    does not clear the space between its slots, and old data there would be mistaken for the slots
+    of other nodes. A disk counts as initialized once it has a header, which sbd writes first.
     """
     planned = plan_devices(runner, spec)
     planned.refuse_stale(expect)
@@ -230,8 +230,8 @@ def read_disk(device: str) -> tuple[format_sbd.Header, dict[str, str]]:
 def free_slot(device: str, node: str) -> None:
     """Zero the SBD slot and mailbox of ``node``, which must be down.
 
-    sbd has no command for this. It searches all slots for a name (``slot_lookup`` in sbd-md.c), so
-    a gap does no harm.
+    sbd has no command for this. An empty slot between used ones does no harm, because sbd searches
+    all slots for a node's name (``slot_lookup`` in sbd-md.c).
     """
     header, _ = read_disk(device)
     offsets = format_sbd.slot_offsets(disk_io.read(device, 0, header.length), header)
@@ -306,11 +306,12 @@ def runs(runner: Runner) -> bool:
 
 
 def test(runner: Runner, spec: ClusterSpec, node: str) -> dict[str, str]:
-    """Send SBD's harmless ``test`` message to ``node``; return its slot on each disk afterwards.
+    """Send SBD's harmless ``test`` message to ``node``, and check that the node reads it.
 
-    ``clear`` means that the node's sbd has read and logged the message. Takes msgwait, since
-    ``sbd message`` waits that long. Raises KvmhaError if there is no disk or no clear slot to send
-    to, or if the message was not read.
+    Returns the message that is in the node's slot afterwards, by disk. ``clear`` means that the
+    node's sbd has read and logged the test message. The call lasts as long as SBD's ``msgwait``
+    timeout, since ``sbd message`` waits that long. Raises KvmhaError if there is no disk or no
+    clear slot to send to, or if the message was not read.
     """
     if not spec.fencing.disks:
         raise KvmhaError(

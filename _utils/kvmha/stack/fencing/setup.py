@@ -52,15 +52,19 @@ def named_by(resource: Any) -> Disks:
 
 
 def bridge_in(root: Any) -> Disks:
-    """Return the interim SBD disks that the CIB ``root`` records during a change of disks."""
+    """Return the SBD disks that are used for fencing while the list of SBD disks is changed.
+
+    They are read from the cluster property ``kvmha-sbd-bridge`` in the CIB ``root``.
+    """
     return disks_in(root.xpath("string(*/crm_config/*/nvpair[@name=$it]/@value)", it=SBD_BRIDGE))
 
 
 def observe(spec: ClusterSpec, config: str, cib: str | None = None) -> SbdSetup | None:
     """Return this node's current SBD setup; None unless the cluster uses SBD that kvmha manages.
 
-    If ``as_found`` lists sbd (kvmha leaves it alone), returns None unless the pillar would put
-    other disks into the CIB. ``cib`` defaults to the node's saved copy. Runs no command.
+    If the pillar's ``as_found`` lists sbd, kvmha leaves SBD's settings alone. The setup is then
+    returned only if deploying would give the fencing resource other disks than sbd uses. ``config``
+    is sbd's settings file. ``cib`` defaults to the node's saved copy. Runs no command.
     """
     try:
         root = view(text := cib or host.cib())
@@ -100,9 +104,11 @@ def _is_managed(spec: ClusterSpec, param: str) -> bool:
 
 
 def _with_disks(spec: ClusterSpec, setup: SbdSetup) -> SbdSetup:
-    """Return ``setup`` with the unusable disks, and the old names that alias a pillar disk.
+    """Return ``setup`` with its fields ``unfit`` and ``aliases`` filled in.
 
-    A copy of a disk has the same header, so only a link to the same device counts as an alias.
+    ``unfit`` maps each unusable disk to the reason. ``aliases`` maps a path that SBD has used so
+    far to the pillar's path for the same disk. Two paths are aliases only if they resolve to the
+    same device. Equal SBD headers prove nothing, since a copy of a disk has the same header.
     """
     wanted = spec.fencing.disks
     names = {os.path.realpath(disk): disk for disk in wanted}
@@ -115,7 +121,11 @@ def _with_disks(spec: ClusterSpec, setup: SbdSetup) -> SbdSetup:
 
 
 def _fault(spec: ClusterSpec, disk: str) -> str:
-    """Return why ``disk`` is unusable for SBD, or "". The pillar's disks need no header yet."""
+    """Return why ``disk`` is unusable for SBD; empty if it is usable.
+
+    A disk that the pillar lists only has to be readable. Any other disk must also have an SBD
+    header with the desired timeouts.
+    """
     try:
         header, _ = sbd.read_header(disk)
     except KvmhaError as error:

@@ -26,7 +26,8 @@ _STACKED = ("/dev/md", "/dev/drbd")
 def sbd_devices_are_at_most_three(spec: ClusterSpec) -> Iterator[Problem]:
     """Refuse more than three SBD devices (sbd(8)).
 
-    Two are allowed, but not redundant: with one left, a node keeps running and cannot be fenced.
+    Two devices are allowed, but give no redundancy. A node that loses one of them keeps running,
+    but can no longer be fenced.
     """
     count = len(spec.fencing.disks)
     if count > 3:
@@ -140,7 +141,8 @@ def cluster_filesystems_freeze(objects: Objects) -> Iterator[Problem]:
     """Refuse ``no-quorum-policy`` stop and demote with a cluster filesystem.
 
     Source: SUSE's administration guide, "Global Cluster Options". DLM waits for quorum, so the
-    unmount hangs, the stop fails, and the node is fenced. ``freeze`` waits for quorum too.
+    unmount hangs, the stop fails, and the node is fenced. The policy ``freeze`` avoids this,
+    because Pacemaker then stops nothing and waits for quorum as well.
     """
     policy = str(objects.cib.property("no-quorum-policy")).lower()
     shared = [placed.place for placed in objects.all if _is_shared(objects, placed.resource)]

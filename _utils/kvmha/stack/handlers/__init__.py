@@ -1,7 +1,8 @@
 """The handlers, which plan and apply the steps of a deployment on a node. See ADR 50.
 
-The table of steps, the jobs and the execution modules all use them. A file of this package is
-imported at its first use as an attribute, such as ``handlers.lvm``: see ADR 80.
+The table of deployment steps, the jobs and Salt's execution modules all use these handlers. Each
+module of this package is imported only when it is first accessed as an attribute, such as
+``handlers.lvm``: see ADR 80.
 """
 
 from __future__ import annotations
@@ -88,7 +89,11 @@ class StepContext:
 
     @property
     def for_libvirt(self) -> ClusterSpec:
-        """The cluster with libvirt's passwords filled in, and each VM on its present filesystem."""
+        """The cluster configuration, prepared for writing libvirt's settings and domain XML.
+
+        References to libvirt's passwords are resolved. Each VM has the filesystem that it is on
+        now, even if the pillar moves it to another one.
+        """
         pillar = self.minion.pillar
         return with_current_filesystems(load_own(pillar, with_passwords(self.document, pillar)))
 
@@ -99,7 +104,10 @@ class StepContext:
 
     @property
     def deployment(self) -> Mapping[str, Any]:
-        """The master's decisions for this state run; empty outside of a deployment."""
+        """The data that the master passes to the state runs of a deployment; otherwise empty.
+
+        It includes the digest of the planned pillar, the allowed disruption and the steps to run.
+        """
         decisions: Mapping[str, Any] = self.minion.pillar.get(PLANNED, {})
         return decisions
 
@@ -119,7 +127,10 @@ class Handler(ABC):
         """Make the changes and return them; raise StalePlan unless their digest is ``expect``."""
 
     def apply_guarded(self, expect: str | None = None) -> Plan:
-        """Call ``apply``, but refuse a disruptive plan unless ``expect`` shows it was reviewed."""
+        """Call ``apply``, but refuse a disruptive plan if no ``expect`` is given.
+
+        ``expect`` is the digest of a plan, so passing it shows that the plan was reviewed.
+        """
         if not expect:
             self.plan().refuse_disruptive()
         return self.apply(expect)

@@ -30,9 +30,9 @@ from kvmha.stack.resources import apply as resources_apply
 class Cib(Handler):
     """Updates the CIB up to the stage ``part``: fencing, locking, filesystems or vms.
 
-    ``cib_file`` is edited instead of the live CIB. With ``losses``, the plan lists the VMs that
-    could not run after the loss of a node. ``shorten_wait`` also lowers
-    ``stonith-watchdog-timeout``.
+    If ``cib_file`` is given, that file is edited instead of the live CIB. With ``losses``, the plan
+    lists the VMs that could not run after the loss of a node. With ``shorten_wait``, the step may
+    also lower ``stonith-watchdog-timeout``.
     """
 
     part: str = "vms"
@@ -96,7 +96,11 @@ class Cib(Handler):
         return waiting_vms.staying(here.runner, desired, here.deployment.get("moves")), waiting
 
     def _check(self, desired: DesiredCib, todo: Plan) -> None:
-        """Refuse to disturb a VM's task, and to change fencing unsafely outside of a deployment."""
+        """Refuse the plan ``todo`` if it disturbs a busy VM or changes fencing unsafely.
+
+        A VM is busy during a long-running task, such as a backup. The fencing changes are checked
+        only outside of a deployment.
+        """
         here = self.here
         if not todo or self.cib_file or is_part(here.document):
             return
@@ -123,7 +127,11 @@ class AbsentVm(Handler):
         return removal.remove_vms(self.here.runner, todo, self.here.minion.tell)
 
     def _removal(self) -> removal.Removal:
-        """Plan the removal. A deployment previews all absent VMs, so its first step removes all."""
+        """Plan the removal of ``vm``.
+
+        In a deployment, the first removal step removes all VMs that the pillar marks as absent, if
+        that is allowed. The deployment's preview has already shown the removal of all of them.
+        """
         cluster, minion = self.here.cluster, self.here.minion
         former = removal.former(cluster, self.vm)
         others = allowance(minion.pillar) if self.here.deployment else None
@@ -132,7 +140,10 @@ class AbsentVm(Handler):
 
 
 def unmanaged(here: StepContext) -> list[str]:
-    """Return the addresses of the CIB's objects that are kept although the pillar lacks them."""
+    """Return the CIB objects that are kept although the pillar lacks them.
+
+    Each object is identified by its address in a plan, such as ``cib:primitive/ID``.
+    """
     return list(resources_apply.unmanaged(here.runner, _desired(here, "vms")))
 
 

@@ -1,4 +1,4 @@
-"""The handlers of corosync's file, its key and its running settings."""
+"""Handlers that write corosync.conf, install corosync's authkey, and reload corosync."""
 
 from __future__ import annotations
 
@@ -17,7 +17,11 @@ from kvmha.stack.storage import dlm_links
 
 @immutable
 class Conf(Handler):
-    """Writes corosync.conf. corosync neither checks nor reloads a file at another ``path``."""
+    """Writes corosync.conf.
+
+    If ``path`` names another file than the system's corosync.conf, that file is only written:
+    corosync does not check it, and is not reloaded.
+    """
 
     path: Path | None = None
 

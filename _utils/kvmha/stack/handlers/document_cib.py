@@ -61,7 +61,8 @@ def without(pillar: _Data, grains: _Data, cluster: ClusterSpec, vms: Collection[
 def of_one_vm(pillar: _Data, grains: _Data, cluster: ClusterSpec, vm: str) -> DesiredCib:
     """Return only the resources and constraints that ``vm`` adds or changes.
 
-    A task may write these without the cluster's lock, with a pillar that is hours old.
+    Everything else is left out for the sake of long-running tasks on one VM. Such a task may write
+    to the CIB without holding the cluster's lock, and its copy of the pillar may be hours old.
     """
     waiting = {*waiting_vms.without_xml(Runner(), cluster)} - {vm}
     whole, rest = (without(pillar, grains, cluster, vms) for vms in (waiting, {*waiting, vm}))

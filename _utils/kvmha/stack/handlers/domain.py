@@ -1,4 +1,4 @@
-"""The handlers of a VM's files, and of the changes to running VMs."""
+"""Handlers that create a VM's files and apply changes to running VMs."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _INTERVAL = 5.0  # seconds between progress lines; sending an event takes 0.1 s
 
 @immutable
 class Domain(Handler):
-    """Creates the directory, disks and XML of ``vm``. ``live`` also changes it if it runs here."""
+    """Creates the directory, disks and XML of ``vm``.
+
+    With ``live``, the changes are also applied to the running domain, if it runs on this node.
+    """
 
     vm: str
     live: bool = False
@@ -72,7 +75,10 @@ class RunningVms(Handler):
 
 
 def percents(on_progress: Callable[[str], None], task: str) -> Callable[[int], None]:
-    """Return a callback for the percentage of ``task``, which reports it every few seconds."""
+    """Return a callback that takes a percentage and reports it as the progress of ``task``.
+
+    The callback calls ``on_progress`` at most once every few seconds.
+    """
     due = [time.monotonic() + _INTERVAL]
 
     def take(percent: int) -> None:

@@ -1,4 +1,4 @@
-"""The handlers that create filesystems, and those of OCFS2's cluster stacks."""
+"""Handlers that create filesystems and set up OCFS2's cluster stack (Pacemaker or o2cb)."""
 
 from __future__ import annotations
 
@@ -58,7 +58,11 @@ class Local(Handler):
 
 
 def formatter(here: StepContext, maker: str, name: str) -> Handler:
-    """Return the handler of the filesystem ``name``; ``maker`` is its ``Filesystem.maker``."""
+    """Return the handler that creates the filesystem ``name``.
+
+    ``maker`` selects the handler: ``ocfs2``, ``gfs2``, or ``filesystem`` for XFS and ext4. It is
+    the value of ``Filesystem.maker``.
+    """
     handlers: dict[str, type[Ocfs2 | Gfs2 | Local]] = {
         "ocfs2": Ocfs2,
         "gfs2": Gfs2,

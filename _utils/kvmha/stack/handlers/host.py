@@ -1,4 +1,4 @@
-"""The handlers of a host's basic settings: names, time servers and firewall."""
+"""Handlers that configure a host's /etc/hosts, time servers and firewall."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The handlers of virtlockd's lockspace."""
+"""Handlers that set up virtlockd's lockspace on the shared filesystem."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The handlers of libvirt's settings and SELinux labels."""
+"""Handlers that write libvirt's settings and set the SELinux labels that libvirt needs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from kvmha.stack.vms.libvirt.configuration import Host, apply_host, observe_host
 
 
 class Settings(Handler):
-    """Writes qemu.conf and related settings, after kvmha's SELinux policy module."""
+    """Installs kvmha's SELinux policy module, then writes qemu.conf and related settings."""
 
     @unless_as_found("libvirt")
     def plan(self) -> Plan:

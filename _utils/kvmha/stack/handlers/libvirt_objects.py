@@ -1,4 +1,4 @@
-"""The handlers of libvirt's networks, pools and volumes."""
+"""Handlers that create and remove libvirt's networks, pools and volumes."""
 
 from __future__ import annotations
 

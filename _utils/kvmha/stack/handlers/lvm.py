@@ -1,4 +1,4 @@
-"""The handlers of shared volume groups and their volumes."""
+"""Handlers that configure LVM, and manage shared volume groups and their logical volumes."""
 
 from __future__ import annotations
 
@@ -38,7 +38,10 @@ class Group(Handler):
 
 @immutable
 class Volume(Handler):
-    """Creates or extends the volume ``name`` (``vg/lv``), or removes an absent one."""
+    """Creates or extends the logical volume ``name`` (``vg/lv``).
+
+    If the pillar marks the volume as absent, the volume is removed instead.
+    """
 
     name: str
 

@@ -1,4 +1,4 @@
-"""The handler of a node's keys, certificates and routes for live migration."""
+"""The handler that sets up a node's keys, certificates and routes for live migration."""
 
 from __future__ import annotations
 
@@ -29,7 +29,10 @@ class Trust(Handler):
         return self.commit(expect)[0]
 
     def commit(self, expect: str | None) -> tuple[Plan, Plan]:
-        """Apply the plan; return the changes made, and a new plan against the same public keys."""
+        """Apply the plan; return the changes made, and the changes that are still needed.
+
+        Both are based on the same public keys of the other nodes, which are read only once.
+        """
         keys, todo = self._keys_and_plan()
         todo.refuse_stale(expect)
         if todo:

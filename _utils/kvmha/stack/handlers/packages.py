@@ -1,4 +1,4 @@
-"""The handler of the cluster's packages."""
+"""The handler that installs the packages that a cluster node needs."""
 
 from __future__ import annotations
 
@@ -15,7 +15,11 @@ from kvmha.stack.vms.actions.firmware import desired as firmware
 
 @immutable
 class Packages(Handler):
-    """Installs missing packages. With ``available``, the plan fails if no repository has one."""
+    """Installs missing packages.
+
+    With ``available``, planning also checks the repositories, and fails if a missing package is in
+    none of them.
+    """
 
     available: bool = False
 

@@ -1,4 +1,4 @@
-"""The handlers of a node's access to the SAN."""
+"""Handlers that connect a node to the SAN: multipath, iSCSI logins, and rescans of LUNs."""
 
 from __future__ import annotations
 

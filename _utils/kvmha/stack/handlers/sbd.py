@@ -1,4 +1,4 @@
-"""The handlers of SBD's settings and disks."""
+"""Handlers that configure SBD on a node and initialize the SBD disks."""
 
 from __future__ import annotations
 

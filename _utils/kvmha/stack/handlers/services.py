@@ -31,7 +31,12 @@ class Services(Handler):
         return todo
 
     def _parts(self) -> tuple[Plan, Plan, Plan]:
-        """Return the plans for DLM's link to Pacemaker, the start at boot, and the units."""
+        """Return the three plans that make up this step.
+
+        The first creates the symlink through which ``dlm_stonith`` finds Pacemaker's library. The
+        second sets up how the cluster starts at boot. The third enables, starts or disables systemd
+        units.
+        """
         cluster = self.here.cluster
         links = dlm.plan() if cluster.storage.uses_dlm else Plan()
         at_boot = Plan() if "services" in cluster.as_found else boot.plan()

@@ -1,4 +1,4 @@
-"""The handlers of kvmha's own systemd units: the watcher, and the metrics and backup timers."""
+"""Handlers that install kvmha's systemd units: the cluster watcher, metrics and backup timers."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Notifications(Handler):
 
 
 class Metrics(Handler):
-    """Sets up the timer that writes Prometheus metrics, and the exporter."""
+    """Sets up ha_cluster_exporter, and the timer that writes kvmha's Prometheus metrics."""
 
     def plan(self) -> Plan:
         return metrics_timer.plan(self.here.runner, self.inputs())
@@ -49,7 +49,7 @@ class Metrics(Handler):
         return todo.carry_out(expect, lambda: metrics_timer.apply(runner, inputs, todo))
 
     def inputs(self) -> Here:
-        """Return the inputs of this node's metrics files."""
+        """Return the data from which this node's metrics units and settings file are generated."""
         document, minion = self.here.document, self.here.minion
         cluster = load(document)
         node, platform = cluster.name_of_minion(minion.opts["id"]), minion.platform

@@ -31,9 +31,11 @@ _CHECK_SECONDS = 5.0
 
 
 def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
-    """Return the new VMs whose disks or XML were refused, have failed, or are being restored.
+    """Return the VMs that are not in the CIB yet, and whose files are not ready.
 
-    Raises Refused if a renamed VM's resource still has the old name, since it would seem obsolete.
+    That is the case if creating a VM's disks or XML was refused or has failed, or if the VM is
+    being restored. Raises Refused if the CIB still has a renamed VM under its old name. That
+    resource would otherwise be mistaken for an obsolete one.
     """
 
     def is_ready(vm: Vm) -> bool:
@@ -52,7 +54,7 @@ def without_xml(runner: Runner, spec: ClusterSpec) -> tuple[str, ...]:
 def new_and_busy(spec: ClusterSpec, plan: Plan) -> list[str]:
     """Return the VMs that ``plan`` adds to the CIB, but that are locked or await installation.
 
-    The check has a timeout, since their storage may hang.
+    The check has a timeout, since it reads the VMs' directories, whose storage may hang.
     """
 
     def is_busy(vm: Vm) -> bool:
@@ -78,17 +80,21 @@ def refuse_disturbing_tasks(spec: ClusterSpec, plan: Plan) -> None:
 def _could_undo_a_move(change: Change) -> bool:
     """Return True if ``change`` could revert a VM's ongoing move to another filesystem.
 
-    Such a move changes the resource's ``config``, and looks like an interrupted agent switch.
+    Such a move changes the parameter ``config`` of the VM's resource, so any change of ``config``
+    counts. While it runs, the move also looks like an interrupted restart-free change of the
+    resource (see ``agent_switch``). A change that finishes such an interruption therefore counts
+    too.
     """
     ends_switch = change.address == "cib:switch" and change.disruption
     return bool(ends_switch) or change.at.key == "param/config"
 
 
 def staying(runner: Runner, desired: DesiredCib, targets: Mapping[str, str] | None) -> DesiredCib:
-    """Return ``desired`` with the current location constraints of the VMs that must not move.
+    """Return ``desired``, but keep the live CIB's location constraints for VMs that must not move.
 
-    ``targets`` maps each resource that the plan moves to its new node, or to "" if it has to stay.
-    Raises Refused if a VM would then move anywhere else.
+    ``targets`` covers the resources that the plan would move. It maps each to its new node, or to
+    "" if the resource has to stay where it is. Raises Refused if the result would still move a VM
+    to a node that is not its target.
     """
     if not targets:
         return desired

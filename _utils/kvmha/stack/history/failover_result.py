@@ -1,4 +1,4 @@
-"""The result of a failover test, and whether it is still valid for the pillar."""
+"""Describes the result of a failover test, and checks whether it is still valid for the pillar."""
 
 from __future__ import annotations
 
@@ -62,7 +62,10 @@ def fingerprint(spec: ClusterSpec) -> str:
 
 
 def _first_fingerprint(spec: ClusterSpec) -> str:
-    """Return the fingerprint as release 6571236 computed it; its results have no ``parts``."""
+    """Return the fingerprint of ``spec`` in the older format of release 6571236.
+
+    The failover test results stored by that release have no ``parts``, and are compared with this.
+    """
     from kvmha.upgrades.failover_proofs import hashed_sections  # noqa: PLC0415 - ADR 80
 
     whole = {part: serialize.to_dict(getattr(spec, part)) for part in _PARTS}
@@ -122,8 +125,8 @@ def readable(proofs: Mapping[str, Any]) -> dict[str, FailoverResult]:
 def doubts(spec: ClusterSpec, proofs: Mapping[str, Mapping[str, Any]]) -> tuple[Problem, ...]:
     """Return a problem if the failover test is missing or outdated, with the command to run it.
 
-    ``proofs`` are the stored results, by VM. Returns nothing if one matches the pillar, or if there
-    is none and the pillar requires none.
+    ``proofs`` has the stored test results, by VM. There is no problem if a stored result matches
+    the current pillar. Neither is there one if no result is stored and the pillar requires no test.
     """
     results = readable(proofs).values()
     if any(proof.cluster == fingerprint(spec) for proof in results):

@@ -55,7 +55,11 @@ class Query:
         return [it for it in found if self.since <= max(it.time, it.ended) and it.time < self.until]
 
     def _about_vms(self, entries: Sequence[Entry]) -> list[Entry]:
-        """Select the VMs' entries, and the commands during which one started, stopped or moved."""
+        """Return the entries about the selected VMs and hosts, and about related commands.
+
+        A command is related if a selected VM started, stopped or moved while the command ran, or
+        just afterwards.
+        """
         known = {name for it in entries for name in _names(it)}
         names = {name for name in known if any(fnmatchcase(name, it) for it in self.vms)}
         for entry in reversed(entries):

@@ -1,4 +1,4 @@
-"""A systemd timer that runs a module of this library on a node, without Salt."""
+"""Generates the files of a systemd timer that runs a kvmha module on a node, without Salt."""
 
 from __future__ import annotations
 
@@ -68,7 +68,10 @@ class Timer:
         }
 
     def service(self, documents: Mapping[str, str]) -> Service:
-        """Return the ``Service`` to install, with the unit files taken from ``documents``."""
+        """Return the ``Service`` object that describes this timer for installation.
+
+        The texts of the unit files are taken from ``documents``, which maps paths to texts.
+        """
         units = {path: documents[path] for path in (self.service_path, self.timer_path)}
         return Service(self.name, self.unit, (self.module,), units)
 

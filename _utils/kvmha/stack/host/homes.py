@@ -27,7 +27,8 @@ _CHECK_SECONDS = 2.0
 def with_current_filesystems(spec: ClusterSpec) -> ClusterSpec:
     """Return ``spec`` with each VM's filesystem set to the one that the CIB currently uses.
 
-    ``moving_vms`` of the result has the pillar's entries of the VMs that still have to move.
+    If the pillar puts a VM on another filesystem, the VM still has to move. Its unchanged pillar
+    entry is then listed in the result's ``moving_vms``.
     """
     shared = {item.mount: item.name for item in spec.storage.filesystems if item.is_shared}
     if len(shared) <= 1:
@@ -55,7 +56,8 @@ def with_current_filesystems(spec: ClusterSpec) -> ClusterSpec:
 def under_way(spec: ClusterSpec) -> ClusterSpec:
     """Return ``spec`` with the disks of its ``moving_vms`` already on their target filesystems.
 
-    ``spec`` comes from ``with_current_filesystems``. The disks move before a VM's directory.
+    ``spec`` must be a result of ``with_current_filesystems``. The returned value describes the
+    middle of a move: a VM's disks move first, and its directory follows later.
     """
     ahead = {vm.name: _with_disks_on_target(spec, vm).disks for vm in spec.moving_vms}
     vms = (replace(vm, disks=ahead[vm.name]) if vm.name in ahead else vm for vm in spec.vms)

@@ -19,10 +19,11 @@ CIB = "/var/lib/pacemaker/cib/cib.xml"
 
 
 def unwritable(*folders: str, least: int = 16 * values.MIB) -> Iterator[str]:
-    """Yield a problem for each read-only or full filesystem among those of ``folders``.
+    """Yield a problem for each filesystem that holds one of ``folders`` and is read-only or full.
 
-    ``least`` is the free space that is needed, in bytes, without root's reserve: Pacemaker writes
-    the CIB as another user. Writes nothing.
+    A filesystem is full if it has no free inodes, or less than ``least`` bytes free. The blocks
+    reserved for root do not count as free, because Pacemaker does not write the CIB as root. Writes
+    nothing.
     """
     existing = [folder for folder in folders if Path(folder).is_dir()]
     problems: dict[int, str] = {}
@@ -106,7 +107,7 @@ def fingerprint(path: str) -> str:
 
 
 def write_settings(config: str, changes: Sequence[Change], root: Path) -> None:
-    """Make those of ``changes`` that are for the sysconfig file ``config``."""
+    """Apply ``changes`` to the sysconfig file ``config``; changes to other files are skipped."""
     path = files.below(root, config)
     text = files.read(path) or ""
     if (new := format_sysconfig.edit(text, config, changes)) != text:

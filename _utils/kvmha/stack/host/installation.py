@@ -12,9 +12,10 @@ from kvmha.stack.host import kernel, packages, zypper
 
 
 def plan(needed: Iterable[str], present: Collection[str], modules: list[str]) -> Plan:
-    """Plan to install the ``needed`` packages that are not ``present``.
+    """Plan to install each package in ``needed`` that is not in ``present``.
 
-    If none is missing, refuses to continue while the kernel ``modules`` require a reboot.
+    If no package is missing, the kernel modules in ``modules`` are checked. Raises KvmhaError if
+    one is installed only for a newer kernel, so that the host must reboot first.
     """
     zypper.refuse_immutable()
     todo = packages.plan(needed, present)
@@ -24,7 +25,11 @@ def plan(needed: Iterable[str], present: Collection[str], modules: list[str]) ->
 
 
 def checked(todo: Plan, family: str) -> Plan:
-    """Return ``todo`` with zypper's notes; raise KvmhaError if a package is in no repository."""
+    """Check that the packages in the plan ``todo`` are available, and return the plan.
+
+    Raises KvmhaError if a package is in no repository. On SUSE, the notes from a dry run of zypper
+    are added to the plan.
+    """
     missing = packages.missing(todo)
     if missing and family == "Suse":
         return todo.noted(*zypper.prepare(Runner(), missing, timeout=60, refresh=180))

@@ -1,4 +1,4 @@
-"""Kernel modules, and the cluster stack that OCFS2 talks to."""
+"""Checks and loads kernel modules, and reads and sets the cluster stack that OCFS2 uses."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def is_built_in(name: str, root: Path = Path("/")) -> bool:
 
 
 def can_load(name: str, root: Path = Path("/")) -> bool:
-    """Tell whether the running kernel has module ``name``, or could load it from its folder."""
+    """Return True if module ``name`` is loaded, built in, or installed for the running kernel."""
     return has(name, root) or _module_file(name, os.uname().release, root) is not None
 
 
@@ -71,8 +71,9 @@ def refuse_until_reboot(names: Sequence[str], root: Path = Path("/")) -> None:
 def dlm_tcp_takes_links(runner: Runner, root: Path = Path("/")) -> bool:
     """Return True if DLM is known to start over TCP on a node with several addresses.
 
-    It does since Linux 6.15 ("dlm: make tcp still work in multi-link env"). A backport shows in
-    the module's messages, or in a DLM that already runs with several addresses.
+    DLM can do that since Linux 6.15 ("dlm: make tcp still work in multi-link env"). An older kernel
+    may have a backport. A backport is recognized by a log message in the dlm module's file, or by a
+    DLM that already runs over TCP with several addresses.
     """
     release = os.uname().release
     if _version(release) >= [6, 15] or _dlm_runs_over_tcp_links(root):
@@ -98,9 +99,10 @@ def _dlm_runs_over_tcp_links(root: Path) -> bool:
 
 
 def supports_sctp() -> bool:
-    """Tell whether a socket of SCTP can be had; that loads its module where nothing forbids it.
+    """Return True if an SCTP socket can be opened.
 
-    RHEL has the module in a package of its own, and forbids it; so do guides to hardening.
+    The attempt loads the sctp module, unless the module is blacklisted. RHEL ships the module in a
+    separate package and blacklists it. Hardening guides also blacklist it.
     """
     try:
         socket.socket(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_SCTP).close()
@@ -110,7 +112,10 @@ def supports_sctp() -> bool:
 
 
 def needs_loading_at_boot(name: str, root: Path = Path("/")) -> bool:
-    """Tell whether ``name`` is a real module; one that the kernel has without is built in."""
+    """Return True unless ``name`` is built into the kernel.
+
+    A module counts as built in if the kernel has it, but /proc/modules does not list it.
+    """
     loaded = {line.split()[0] for line in (files.read(root / "proc/modules") or "").splitlines()}
     return name in loaded or not has(name, root)
 
@@ -134,7 +139,10 @@ def stack(root: Path = Path("/")) -> str:
 
 
 def is_online(stack_name: str, cluster: str, root: Path = Path("/")) -> bool:
-    """Tell whether OCFS2's locks of ``cluster`` could be taken now: its stack has members."""
+    """Return True if OCFS2's cluster stack ``stack_name`` has members, so that locks can be taken.
+
+    ``cluster`` is the name of the o2cb cluster; it is ignored for the stack ``pcmk``.
+    """
     folder = "dlm/cluster/comms" if stack_name == "pcmk" else f"cluster/{cluster}/node"
     members = root / "sys/kernel/config" / folder
     return members.is_dir() and any(members.iterdir())

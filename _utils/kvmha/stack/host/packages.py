@@ -73,7 +73,11 @@ def remove_leftover(path: str = POLICY) -> None:
 
 @contextmanager
 def nothing_starts(path: str = POLICY) -> Iterator[None]:
-    """Keep Debian packages from starting services in this block; keep a foreign policy-rc.d."""
+    """Keep Debian packages from starting their services inside this ``with`` block.
+
+    This installs a temporary policy-rc.d. If one exists that kvmha did not write, it stays as it
+    is.
+    """
     if files.read(path) is None or leftover(path):
         files.write(path, _SCRIPT, mode=0o755)
     try:
@@ -115,7 +119,10 @@ def _locked(folder: str) -> str:
 
 
 def holder(path: str | Path) -> str:
-    """Describe the process that holds the lock file ``path``, and how to wait; empty if free."""
+    """Describe the process that holds the lock file ``path``; empty if the lock is free.
+
+    The description includes a command that waits until that process exits.
+    """
     if not Path(path).exists():
         return ""
     with files.reading(path) as stream:
@@ -127,7 +134,10 @@ def holder(path: str | Path) -> str:
 
 
 def managed_by(name: str, process: int | str) -> str:
-    """Return a message that ``name`` holds the package lock, and how to wait: killing it harms."""
+    """Return a message that the program ``name`` holds the package manager's lock.
+
+    The message shows how to wait for ``process`` to exit, since killing it would do harm.
+    """
     return (
         f"{name} (process {process}) holds the package manager lock; to wait until it exits: tail "
         f"--pid={process} -f /dev/null"
@@ -161,9 +171,10 @@ def refuse_unavailable(runner: Runner, family: str, required: Sequence[str]) -> 
 
 
 def channels_hint(content: str) -> str:
-    """Return a hint to add the channels for ``content`` in SUSE Multi-Linux Manager.
+    """Return a hint to add the software channels for ``content`` in SUSE Multi-Linux Manager.
 
-    Empty if no such server manages this host. The server disables all other repositories.
+    The hint is empty if no such server manages this host. On a managed host, packages can come only
+    from channels, because the server disables all other repositories.
     """
     if not any(any(Path(folder).glob("susemanager:channels.*")) for folder in _REPOSITORIES):
         return ""

@@ -1,4 +1,4 @@
-"""Installing a ``Timer`` on this node, and what its module reads when it runs."""
+"""Installs and removes a ``Timer`` on this node, and loads the settings saved for its program."""
 
 from __future__ import annotations
 
@@ -21,7 +21,12 @@ S = TypeVar("S", bound=Settings)
 
 
 def plan(runner: Runner, timer: Timer, documents: Mapping[str, str], root: Path) -> Plan:
-    """Return the changes that make ``timer`` run, if it is among ``documents``; not its files."""
+    """Plan to install the code that ``timer`` runs, and to start the timer.
+
+    ``documents`` maps the desired files' paths to their texts. The plan is empty if the timer's
+    unit file is not among them. The unit and settings files are planned by ``Timer.plan``, not
+    here.
+    """
     if timer.timer_path not in documents:
         return Plan()
     running = services.plan(runner, [services.Unit(timer.unit, running=True)])
@@ -62,7 +67,11 @@ def _remove_units(runner: Runner, timer: Timer, root: Path) -> None:
 
 
 def saved(kind: type[S], config: Path, state: str) -> tuple[ClusterSpec, S]:
-    """Return the cluster and all settings in ``config``; raise KvmhaError if it cannot be read."""
+    """Load a timer's settings file ``config``; return the saved cluster and the settings.
+
+    ``kind`` is the class of the settings. Raises KvmhaError if the file is missing or unreadable.
+    ``state`` names the Salt state that writes the file, for the error's hint.
+    """
     hint = "on the master: salt-run kvmha.deploy"
     settings = records.parse(kind, files.read(config), config, hint=hint)
     if settings is None:

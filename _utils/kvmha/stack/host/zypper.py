@@ -153,7 +153,7 @@ def _repository_hint(runner: Runner) -> str:
 
 
 def _locks(held: Sequence[str]) -> Iterator[str]:
-    """Yield the names, or patterns of names, by which ``held`` packages are locked."""
+    """Yield each name or glob pattern in zypper's locks file that matches a package in ``held``."""
     for name in re.findall(r"^solvable_name: (.+)$", files.read(LOCKS) or "", re.MULTILINE):
         if any(fnmatchcase(package, name) for package in held):
             yield name

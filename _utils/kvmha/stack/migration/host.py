@@ -40,7 +40,10 @@ FIRMWARE = {
 
 
 class Host:
-    """Queries this host's capabilities, and caches the results. Create one for each call."""
+    """Queries this host's capabilities, and caches the results.
+
+    The cache never expires, so create a new instance for each request from the master.
+    """
 
     def __init__(self, runner: Runner, uri: str = SYSTEM) -> None:
         self.libvirt = Libvirt(runner, uri)
@@ -64,7 +67,10 @@ class Host:
         return Fit(needs, found, self.features(needs.cpu), self.tpm(needs), unknown)
 
     def tpm(self, needs: Needs) -> Tpm | None:
-        """Return the support for a domain's TPM; None without a TPM, or without swtpm."""
+        """Describe how this host supports the emulated TPM of the domain with these ``needs``.
+
+        Returns None if the domain has no emulated TPM, or if swtpm is not installed.
+        """
         if not (needs.tpm_state and shutil.which("swtpm")):
             return None
         shared = is_shared(needs.tpm_state)
@@ -119,7 +125,8 @@ class Host:
     def prefetch(self, commands: Sequence[Sequence[str]]) -> None:
         """Run ``commands`` in one virsh process, and cache their output for later calls.
 
-        After any error nothing is kept, so each call runs alone and gets its own error.
+        If any command fails, no output is cached. Each later call then runs its command separately,
+        so that an error is attributed to the right command.
         """
         commands = [words for words in commands if (*words, None) not in self._printed]
         if len(commands) < 2:

@@ -78,9 +78,11 @@ def start_libvirt(here: NodeContext) -> None:
 
 
 def check_start(here: NodeContext, root: domain_format.Element, *, stops: bool) -> list[str]:
-    """Return a note if the domain XML ``root``, which a job restores, would not start here.
+    """Check that a VM would start on this node after it is restored with the domain XML ``root``.
 
-    Raises Refused instead if the job ``stops`` the running VM. A stopped VM is restored anyway.
+    ``stops`` is True if the restore has to stop the running VM. If the VM would not start again,
+    Refused is then raised. Otherwise the reason is only returned as a note, so that a VM that is
+    already stopped can still be restored.
     """
     host, name = Host(here.runner, here.uri), root.findtext("name")
     if not host.uuid():
@@ -144,7 +146,7 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
 def _other_disks(
     host: Host, spec: ClusterSpec, vms: list[Vm]
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Yield the VMs that write to a disk here which they would not have after a failover."""
+    """Yield each VM running here that would lose writable disks in a failover, with the disks."""
     active = host.virsh(*LIST).splitlines()
     for vm in (vm for vm in vms if vm.name in active):
         with suppress(CommandFailed):  # it has just stopped
@@ -170,7 +172,11 @@ def _lost_disks(spec: ClusterSpec, vm: Vm, xml: str) -> tuple[str, ...]:
 
 
 def _read(spec: ClusterSpec, vm: Vm) -> tuple[domain_format.Element, str]:
-    """Return the VM's parsed XML file and "", or else the XML from the pillar and the error."""
+    """Return the VM's parsed domain XML, and an error message that is empty on success.
+
+    If the VM's XML file is missing, unreadable or invalid, the XML is built from the pillar
+    instead.
+    """
     path, why = xml_path(spec, vm), ABSENT
     try:
         if (text := files.read(path)) is not None:
@@ -217,7 +223,11 @@ def _ids(host: Host, spec: ClusterSpec) -> dict[str, int]:
 
 
 def _permitted(spec: ClusterSpec, asked: Needs, own: Needs | None = None) -> Needs:
-    """Return ``asked`` without paths unrelated to VMs, so that callers cannot probe for files."""
+    """Return the requirements ``asked``, without the paths that are unrelated to VMs.
+
+    This keeps a caller from testing whether arbitrary files exist on this host. The paths in
+    ``own`` are always kept.
+    """
 
     def is_permitted(kind: str, name: str) -> bool:
         if own and name in own.things.get(kind, ()):

@@ -1,4 +1,4 @@
-"""The domains that run on this host: their needs, and the obstacles to their migration.
+"""Reports the requirements and migration blockers of the domains that run on this host.
 
 Sources: qemuMigrationSrcIsAllowed and qemuMigrationSrcIsSafe in libvirt's qemu_migration.c.
 """
@@ -78,9 +78,11 @@ def _jobs(host: Host, name: str, root: Any) -> Iterator[str]:
 
 
 def _keeps_tpm_locked(host: Host, name: str, root: Any) -> bool:
-    """Return True if swtpm supports migration on shared storage, but was started without it.
+    """Return True if the domain's swtpm runs without support for migration on shared storage.
 
-    libvirt decides that at the start, and notes it only in the domain's status file.
+    Returns False if the TPM state is not shared, or if libvirt or swtpm is too old for that
+    support. libvirt decides on the support when it starts the domain, and records the decision only
+    in the domain's status file.
     """
     state = needs(root).tpm_state
     if not state or not is_shared(state) or host.too_old_for_tpm():

@@ -1,4 +1,4 @@
-"""The desired timer, service and settings file that write a node's Prometheus metrics."""
+"""Generates the timer, service and settings file with which a node writes Prometheus metrics."""
 
 from __future__ import annotations
 
@@ -22,7 +22,11 @@ SERVICE, TIMER, UNIT = METRICS.service_path, METRICS.timer_path, METRICS.unit
 
 @immutable
 class MetricsSettings(Settings):
-    """``monitoring.json``: the metrics go to ``path``; ``exporter`` is a service that we start."""
+    """The contents of ``monitoring.json``, the settings file of the metrics writer.
+
+    ``path`` is the file to which the metrics are written. ``exporter`` names the
+    ha_cluster_exporter service that kvmha starts, if any.
+    """
 
     path: str
     exporter: str

@@ -1,4 +1,4 @@
-"""Reading this node's history, with the events that earlier releases have kept."""
+"""Reads this node's event history, including the events that earlier releases have stored."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ def read(query: Query, root: Path = outbox.ROOT) -> list[Entry]:
 
 
 def converted_events(root: Path) -> list[Entry]:
-    """Return the events in ``MESSAGES`` as entries of the history."""
+    """Return the events that earlier releases stored in the folder ``MESSAGES``.
+
+    The events are converted to history entries.
+    """
     if not (messages := list(outbox.messages(root, MESSAGES))):
         return []
     from kvmha.upgrades.events import history_ids  # noqa: PLC0415 - ADR 80

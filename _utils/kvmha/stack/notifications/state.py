@@ -1,4 +1,4 @@
-"""The watcher's state that outlasts a reboot: open problems, fencings, the last quorum."""
+"""Tracks the state that the cluster watcher service keeps across reboots, and derives events."""
 
 from __future__ import annotations
 
@@ -24,10 +24,11 @@ _ABSENCE = 90.0  # without quorum: a problem may have ended unseen
 class State:
     """The watcher's persistent state: open problems, fencings, and the last time with quorum.
 
-    ``alive`` is when this node last had quorum. ``stopping`` is the reason why the cluster was
-    stopping at that time, if it was. ``outage`` lasts from a boot until the VMs run again, unless
-    the cluster turns out to have kept running after ``down_since``. ``fencings`` has crm_mon's last
-    successful fencing of each host.
+    ``alive`` is the time when this node last had quorum. ``stopping`` is the reason why the cluster
+    was stopping at that time, if it was. ``down_since`` is the value that ``alive`` had at the last
+    boot. ``outage`` is a suspected outage of the whole cluster. It is set at boot, and cleared when
+    the VMs run again, or when the cluster turns out to have kept running after ``down_since``.
+    ``fencings`` has the last successful fencing of each host, as crm_mon reported it.
     """
 
     boot: str = ""
@@ -82,8 +83,9 @@ class State:
     ) -> list[Event]:
         """Update the state from ``look``, one poll of the cluster, and return the new events.
 
-        ``found`` has the conditions that other checks report, and ``failed`` the checks that
-        failed.
+        ``memory`` has the findings of earlier polls. ``found`` has the problems that other checks
+        have detected, by the name of the check. ``failed`` names the checks that could not be
+        completed; their earlier problems are not treated as resolved.
         """
         events, is_whole = memory.see(look), look.is_settled and look.quorate
         has_returned = is_whole and self._has_returned(node, look)

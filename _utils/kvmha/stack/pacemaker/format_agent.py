@@ -77,7 +77,10 @@ def parse(xml: str, *, fencing: bool = False) -> Metadata:
 
 
 def problems(metadata: Metadata, params: Mapping[str, str], place: str) -> list[Problem]:
-    """Return a resource's invalid, unknown and missing ``params``; ``place`` locates them."""
+    """Return a problem for each invalid, unknown or missing parameter of a resource.
+
+    ``params`` has the resource's parameters. ``place`` is the prefix of each problem's location.
+    """
     problems = []
     for name, value in params.items():
         option = metadata.parameters.get(name)
@@ -96,11 +99,12 @@ def problems(metadata: Metadata, params: Mapping[str, str], place: str) -> list[
 def unique_problems(
     metadata: Metadata, uses: Sequence[tuple[str, Mapping[str, str]]]
 ) -> list[Problem]:
-    """Return a problem for each resource that repeats another's values of unique parameters.
+    """Return a problem for each resource that shares the values of unique parameters with another.
 
-    ``uses`` has the location and parameters of each resource of one agent. A unique group is
-    checked only if the resource sets one of its parameters: defaults often contain the resource id.
-    Fence devices are skipped: several for one machine, with different targets, are good practice.
+    ``uses`` has the location and the parameters of each resource that uses this agent. Parameters
+    that must be unique together are compared only if the resource sets at least one of them. Their
+    defaults often contain the resource id, and so differ anyway. Fence devices are skipped: it is
+    good practice to have several for one machine, with different targets.
     """
     if metadata.fencing:
         return []
@@ -130,8 +134,8 @@ def short_timeouts(
 ) -> list[str]:
     """Return notes on operations whose timeout is less than the agent advises.
 
-    ``ops`` are name and attributes of each operation. An operation without a timeout is
-    skipped: it takes the cluster's default.
+    ``ops`` has a (name, attributes) pair for each operation. An operation without a timeout is
+    skipped, since it uses the cluster's default.
     """
     notes = []
     for name, attributes in ops:
@@ -150,7 +154,10 @@ def short_timeouts(
 
 
 def _parse_xml(xml: str) -> Any:
-    """Parse the <resource-agent> element, without the declaration: the text is already decoded."""
+    """Parse the <resource-agent> element in ``xml``, and ignore the text around it.
+
+    The XML declaration is dropped too: it may name an encoding, but the text is already decoded.
+    """
     begin = xml.find("<resource-agent")
     if begin < 0:
         raise KvmhaError("not agent metadata: <resource-agent> is missing")
@@ -184,7 +191,10 @@ def _parameter(item: Any, fencing: bool) -> Parameter:
 
 
 def _plausible_type(kind: str, default: str | None) -> str:
-    """Return ``kind``, or another type if the default does not fit, such as an integer ``5s``."""
+    """Return a parameter's declared type ``kind``, or another type if ``default`` contradicts it.
+
+    For example, an "integer" with the default ``5s`` is treated as a duration.
+    """
     if kind == "select" or not default:
         return kind
     guesses = (kind, "duration", "score") if kind == "integer" else (kind,)

@@ -1,4 +1,4 @@
-"""Reading and writing the CIB. Only ``transition`` writes to a running cluster."""
+"""Reads and writes the CIB. Only the module ``transition`` writes to a running cluster."""
 
 from __future__ import annotations
 
@@ -98,7 +98,11 @@ def unpin(runner: Runner, root: Any, resources: Collection[str]) -> None:
 
 
 def clear_failures(runner: Runner, resource: str) -> None:
-    """Clean up ``resource``, and wait for its fail count to go: until then it seems given up."""
+    """Run ``crm_resource --cleanup`` for ``resource``, and wait until its fail count is gone.
+
+    While the fail count remains, it looks as if Pacemaker had given up on starting the resource.
+    The wait ends silently after 10 seconds.
+    """
 
     def counted() -> str:
         root = cib.parse(require_cib(runner))

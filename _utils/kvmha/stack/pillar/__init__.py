@@ -1,4 +1,4 @@
-"""Loading and validation of the pillar. All errors are reported at once, with key and hint."""
+"""Loads and validates the pillar. All errors are reported at once, each with its key and a hint."""
 
 from __future__ import annotations
 

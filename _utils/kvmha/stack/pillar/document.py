@@ -1,7 +1,8 @@
-"""The "document": the data below the pillar key ``kvmha``, which each process reads for itself.
+"""Provides the "document": the data below the pillar key ``kvmha``.
 
-The master does not send it to the nodes, because job arguments are kept in the job cache, on the
-event bus and in logs. It sends a digest, with which a node checks that its pillar is the same.
+Each process reads the document from its own pillar. The master does not send it to the nodes,
+because job arguments are kept in the job cache, on the event bus and in logs. The master sends only
+a digest, with which a node checks that its pillar is the same.
 """
 
 from __future__ import annotations
@@ -86,7 +87,8 @@ def own_document(
 def _as_own(data: Any) -> Mapping[str, Any]:
     """Convert the pillar's ``kvmha`` data to an ``OwnDocument``.
 
-    Cached by ``data``, which Salt's modules share although each has its own ``__pillar__``.
+    The result is cached with ``data`` as the key. ``__pillar__`` would be a poor key: each Salt
+    module has its own ``__pillar__``, but they all share the same ``data`` object.
     """
     extent.check(data)
     document: Mapping[str, Any] = _to_plain_data(data)
@@ -100,7 +102,7 @@ def with_locking(document: Mapping[str, Any], locking: str) -> Mapping[str, Any]
 
 
 def refuse_other_forms(pillar: Mapping[str, Any]) -> None:
-    """Raise KvmhaError if the Uyuni server reports that other nodes have a different form.
+    """Raise KvmhaError if the Uyuni server reports that other nodes have different formula data.
 
     A highstate would then configure each host differently.
     """
@@ -112,8 +114,8 @@ def refuse_other_forms(pillar: Mapping[str, Any]) -> None:
 def files_beside(spec: Mapping[str, Any], pillar: Mapping[str, Any]) -> Iterator[str]:
     """Yield the absolute paths that occur in ``spec`` but not in ``pillar``, except below /dev.
 
-    Only the sections that name disks, images and folders are searched. The others are written to
-    files whose names kvmha chooses.
+    Only the sections of ``spec`` that name disks, images and folders are searched. The values of
+    the other sections are only written into files whose paths kvmha chooses itself.
     """
     known = set(texts_in(pillar))
     for text in texts_in([spec.get(part) for part in _KEYS_WITH_PATHS]):

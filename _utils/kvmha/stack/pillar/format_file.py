@@ -1,4 +1,4 @@
-"""Errors in a pillar file, located by line and column.
+"""Describes the errors in a pillar file, and locates them by line and column.
 
 Works on the tree that ``yaml.compose`` returns: its nodes have an ``id`` (mapping, sequence,
 scalar), a ``value`` and a ``start_mark``. The caller runs PyYAML.
@@ -69,7 +69,10 @@ def not_utf8(valid: str) -> Finding:
 
 
 def wide(text: str) -> Finding | None:
-    """Return the finding for UTF-16 or UTF-32 without a byte order mark, which decodes as UTF-8."""
+    """Return a finding if ``text`` comes from a UTF-16 or UTF-32 file without a byte order mark.
+
+    Such a file can decode as UTF-8 without an error, so it is recognized by its NUL characters.
+    """
     return not_utf8("") if "\0" in text[:4] else None
 
 
@@ -119,9 +122,10 @@ def without_key(root: Any) -> Finding | None:
 
 
 def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
-    """Yield a warning for each top-level key that is one of ``names``, the keys below ``kvmha``.
+    """Yield a warning for each top-level key of a file that seems to belong below ``kvmha``.
 
-    Such a key may belong to another program, or it has lost its indentation and is ignored.
+    ``names`` has the keys that are valid below ``kvmha``. Such a top-level key may belong to
+    another program, or it may have lost its indentation. kvmha ignores it in either case.
     """
     for key, _ in root.value:
         for problem in beside([key.value], names):
@@ -129,7 +133,10 @@ def misplaced(root: Any, names: Collection[str]) -> Iterator[Finding]:
 
 
 def beside(keys: Iterable[str], names: Collection[str]) -> Iterator[Problem]:
-    """Yield a warning for each of ``keys``, the siblings of ``kvmha``, that is in ``names``."""
+    """Yield a warning for each top-level pillar key that seems to belong below ``kvmha``.
+
+    ``keys`` has the top-level keys, and ``names`` has the keys that are valid below ``kvmha``.
+    """
     for key in keys:
         if key in names:
             message = f"is at the same level as {KEY}, so kvmha ignores it"
@@ -191,7 +198,11 @@ def _deepest(root: Any, place: str) -> tuple[Any, str]:
 
 
 def _step(node: Any, rest: str, marker: Any) -> tuple[Any, Any, str]:
-    """Go one key or index down; return its marker, its node (None: no further) and the rest."""
+    """Descend from the YAML ``node`` by the first key or index of the key path ``rest``.
+
+    Returns the key or list item that was found, the node of its value, and the remaining path. If
+    nothing matches, returns ``marker`` (the previous match), None, and the unchanged path.
+    """
     index = _INDEX.match(rest)
     if index and node.id == "sequence" and int(index.group(1)) < len(node.value):
         item = node.value[int(index.group(1))]
@@ -209,7 +220,10 @@ def _step(node: Any, rest: str, marker: Any) -> tuple[Any, Any, str]:
 
 
 def _pairs(node: Any) -> list[tuple[Any, Any]]:
-    """Return the keys of a mapping with their values, after those merged into it (``<<``)."""
+    """Return the (key, value) pairs of a YAML mapping, including those merged in with ``<<``.
+
+    The merged pairs come first, so that the last pair for a key is the one in effect.
+    """
     pairs: list[tuple[Any, Any]] = []
     waiting, visited = [node], set()
     while waiting:

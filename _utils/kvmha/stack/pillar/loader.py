@@ -1,4 +1,4 @@
-"""Loading the pillar into a ClusterSpec. All errors are reported at once, with key and hint."""
+"""Loads the pillar into a ClusterSpec, and reports all errors at once, with key and hint."""
 
 from __future__ import annotations
 
@@ -93,9 +93,10 @@ def load_own(
 ) -> ClusterSpec:
     """Load the ClusterSpec from this minion's ``pillar``, or from ``spec``: see ``own_document``.
 
-    ``libvirt.locking: auto`` is resolved if the master has recorded that the cluster uses disk
-    leases. Otherwise it stays ``auto``, and each node keeps its current locking. Only a read-only
-    caller may pass ``rules=False``, and only for a pillar that the master has validated.
+    ``libvirt.locking: auto`` is replaced by a concrete setting if the master has recorded that the
+    cluster uses virtlockd's disk leases. Otherwise the value stays ``auto``, and each node keeps
+    its current locking. ``rules=False`` skips the validation rules between values. Only a read-only
+    caller may pass it, and only for a pillar that the master has validated.
     """
     document = own_document(pillar, spec)
     reading = _read(document)
@@ -107,9 +108,10 @@ def load_own(
 def allowance(pillar: Mapping[str, Any]) -> Allowance:
     """Return the disruption that the minion's pillar allows.
 
-    This combines ``allow`` of the cluster and its VMs with the key ``kvmha_allow`` that a run
-    passes in: ``resource_restart``, or {VM: resource_restart}. During a deployment, only the
-    disruption in its plan is allowed.
+    This combines the ``allow`` settings of the cluster and its VMs with the pillar key
+    ``kvmha_allow``, which the caller of a state run can pass. That key holds a level of disruption,
+    such as ``resource_restart``, or a mapping from VM to level. During a deployment, only the
+    disruption in the deployment's plan is allowed.
     """
     if limit := pillar.get(PLANNED, {}).get("allow"):
         return Allowance.from_pillar(limit)

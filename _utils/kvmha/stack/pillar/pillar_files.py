@@ -1,4 +1,4 @@
-"""Validation of pillar files, read as Salt reads them, with the line of every error."""
+"""Reads pillar files as Salt does, validates them, and reports the line of every error."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def findings(paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains
 
 
 def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) -> Findings:
-    """Check a ``pillar`` that Salt has rendered. No line quotes one of its secrets."""
+    """Validate a ``pillar`` that Salt has rendered. Secrets are masked in all messages."""
     if errors := pillar.get("_errors"):
         hint = "Salt has written the cause to the master's log"
         causes = (_UNREAD.sub(r"Salt cannot render the SLS \1", str(error)) for error in errors)
@@ -89,9 +89,9 @@ def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) ->
 
 
 def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
-    """Rewrite Salt's error about an unrenderable SLS to name the file; leave other lines as is.
+    """Rewrite Salt's error about an SLS that it cannot render, so that the error names the file.
 
-    ``roots`` are ``pillar_roots`` of the master.
+    Any other ``line`` is returned unchanged. ``roots`` is the master's ``pillar_roots`` setting.
     """
     named = _UNREAD.search(line)
     if not named:
@@ -185,7 +185,11 @@ def _independent(ours: Sequence[PillarFile]) -> list[list[PillarFile]]:
 
 
 def _conflicts(group: Sequence[PillarFile], grains: Grains) -> list[Problem]:
-    """Return the problems of merging files that are valid alone, like a cluster and an export."""
+    """Return the problems that arise only when the files in ``group`` are merged into one pillar.
+
+    Returns nothing unless each file is valid by itself. An example is a cluster's pillar file
+    together with an exported configuration.
+    """
     if any(_check_document(file.pillar[KEY], grains)[1] for file in group):
         return []
     problems = _check_document(merging.merge(group)[0], grains)[1]

@@ -1,4 +1,4 @@
-"""Replacing the pillar in a minion's memory with a fresh one from the master."""
+"""Replaces the pillar in a minion's memory with a fresh one from the master."""
 
 from __future__ import annotations
 

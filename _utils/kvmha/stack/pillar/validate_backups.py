@@ -13,7 +13,10 @@ from kvmha.model.storage import Filesystem
 
 @rule("vm_backups.directory", "vms[].backup")
 def scheduled_backups_have_a_directory(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require a directory for scheduled backups and proofs."""
+    """Require a directory for scheduled backups and proofs.
+
+    A proof is a test that boots a VM's latest backup; ``prove_every`` schedules it.
+    """
     common, own = spec.vm_backups, [vm.backup for vm in spec.vms if vm.backup]
     has_own = any(it.every or it.prove_every for it in own)
     if (common.every or common.prove_every or has_own) and not common.directory:

@@ -52,7 +52,11 @@ def steps_do_one_thing(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule("drills")
 def array_hang_is_healed(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require a healing step after a fault on all nodes: it checks that the guests go on."""
+    """Require a healing step after a fault on all nodes: it checks that the guests go on.
+
+    A healing step (``heal: true``) removes all faults, and then checks that the guests keep
+    working.
+    """
     for i, drill in enumerate(spec.drills):
         for j, step in enumerate(drill.steps):
             if step.fault == ARRAY_RETURN and not (j and drill.steps[j - 1].fault in ARRAY_FAULTS):

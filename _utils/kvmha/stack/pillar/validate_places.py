@@ -62,7 +62,10 @@ def _contradiction(place: str, value: str, other_place: str, ours: str) -> Probl
 
 
 def _values(cib: Cib) -> _Values:
-    """Return the values in ``cib`` that no rule restricts, with their pillar keys, by option."""
+    """Map each CIB option that ``cib`` sets to its value and to the pillar key of that value.
+
+    Attribute sets that have a Pacemaker rule are skipped, since they apply only conditionally.
+    """
     values: _Values = {}
     for section in ("properties", "rsc_defaults"):
         _add_sets(values, (section,), getattr(cib, section), f"cib.{section}")
@@ -103,7 +106,8 @@ def _add_sets(values: _Values, owner: tuple[str, ...], sets: tuple[NvSet, ...], 
 def _find_setting(objects: Objects, key: tuple[str, ...], value: str) -> str:
     """Return the pillar key that sets the CIB option ``key`` to ``value``; empty if none does.
 
-    A pillar key qualifies if it has that value, and changing it changes the option.
+    A pillar key qualifies if it has that value, and if the CIB option changes when the pillar key
+    is given another value.
     """
     places = [*_COMMON, *filter(None, [objects.own_places.get(key[0])])]
     for place in places:
@@ -119,7 +123,11 @@ def _find_setting(objects: Objects, key: tuple[str, ...], value: str) -> str:
 
 
 def _settings(item: Any, path: _Path) -> Iterator[tuple[_Path, tuple[str, Any]]]:
-    """Yield each non-default key in ``item``: its path, its value as text, and another value."""
+    """Yield each pillar setting below ``item`` that differs from its default.
+
+    Each result is ``(path, (text, other))``. ``text`` is the setting's value as text. ``other`` is
+    a different value, which the caller can substitute to test the effect of the setting.
+    """
     cls: Any = type(item)
     for name, meta in fields_of(cls) if dataclasses.is_dataclass(item) else ():
         value, default = getattr(item, name), default_of(cls, name)

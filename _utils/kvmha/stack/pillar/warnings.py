@@ -48,7 +48,10 @@ def _single_node(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def implied_pins(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of an ``avoid`` that leaves one node. Unlike a pin, it would admit a new node."""
+    """Warn of a VM whose ``avoid`` list leaves only one node for it to run on.
+
+    This is not the same as ``pinned_to``: the VM could also run on any node that is added later.
+    """
     for index, vm in enumerate(spec.vms):
         if not vm.pinned_to and (host := spec.only_host(vm)):
             message = f"only '{host}' is left for '{vm.name}', so it has no failover"
@@ -57,7 +60,10 @@ def implied_pins(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _too_large(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of a VM that fits no host. With a placement strategy, ``vms_fit_a_node`` refuses it."""
+    """Warn of a VM that needs more memory than any host that it may run on offers.
+
+    If the cluster places VMs by capacity, the rule ``vms_fit_a_node`` makes this an error.
+    """
     for index, vm in enumerate(spec.vms):
         hosts = [node for node in spec.nodes if node.name not in vm.avoid]
         sizes = [node.capacity.memory for node in hosts if node.capacity]
@@ -80,7 +86,7 @@ def _too_large(spec: ClusterSpec) -> Iterator[Problem]:
 def _names(spec: ClusterSpec) -> Iterator[Problem]:
     """Warn of device names that may be a different disk on another node, or after a reboot.
 
-    For disks that kvmha formats, they are errors: see ``device_names_are_stable``.
+    For a disk that kvmha formats, such a name is an error: see ``device_names_are_stable``.
     """
     for place, path in devices(spec):
         if is_unstable(path):
@@ -93,9 +99,10 @@ def _names(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _aliases(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of a device name that resembles an unused multipath alias.
+    """Warn of a /dev/mapper name that looks like a misspelling of an unused multipath alias.
 
-    Other unknown names pass, because only the hosts know their other maps.
+    Other unknown names cause no warning, since the hosts may have maps that the pillar does not
+    list.
     """
     named = list(devices(spec))
     aliases = {alias.name for alias in spec.storage.multipath.aliases if alias.name}
@@ -110,7 +117,10 @@ def _aliases(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _consent(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of a ``consent`` entry that names only a device, not its content: it has no effect."""
+    """Warn of a ``consent`` entry that names a device, but lacks the checksum of its content.
+
+    Such an entry has no effect.
+    """
     for key, entries in vars(spec.consent).items():
         for index, entry in enumerate(entries):
             if len(entry.split()) == 1:

@@ -1,4 +1,4 @@
-"""Installing kvmha's resource agents on this node."""
+"""Installs kvmha's resource agents on this node."""
 
 from __future__ import annotations
 
@@ -56,7 +56,10 @@ def install(folder: Path) -> None:
 
 
 def apply(runner: Runner, node: str) -> None:
-    """Install the agents, and lift the bans that ``node`` got for not having them."""
+    """Install the agents, then reprobe each resource whose agent was missing on ``node``.
+
+    Until that reprobe, Pacemaker bans the resource from the node.
+    """
     install(FOLDER)
     text = pacemaker.query(runner)
     for resource in switch.not_installed(cib.parse(text), node) if text else ():

@@ -1,4 +1,4 @@
-"""Changing the agent or the parameters of running VMs and mounts, without a restart."""
+"""Changes the agent or the parameters of running VMs and mounts, without a restart."""
 
 from __future__ import annotations
 
@@ -43,8 +43,9 @@ cibadmin --delete-all --force --xpath "$holds"
 def apply(runner: Runner, desired: DesiredCib, on_progress: Callable[[str], None]) -> None:
     """Apply the agent and parameter changes in ``desired`` that need no restart of the resource.
 
-    Also finishes an interrupted switch. Raises KvmhaError, and changes no agent, unless every node
-    has kvmha's agents installed.
+    Also finishes an earlier change of this kind that was interrupted. Before a resource gets one of
+    kvmha's agents, every node must have that agent installed. Otherwise KvmhaError is raised, and
+    no agent is changed.
     """
     for _ in range(TRIES):
         pacemaker.settle(runner, BUSY_SECONDS, on_progress)

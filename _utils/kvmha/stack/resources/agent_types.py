@@ -55,7 +55,10 @@ class ParameterChecker:
         return typed_values.same(known, value, other) if known else value == other
 
     def check(self, root: Any, changes: Iterable[Change]) -> Judgement:
-        """Validate the objects that ``changes`` affect; return problems, and notes on skips."""
+        """Validate the CIB objects that ``changes`` affect; return the problems and the notes.
+
+        The notes include each agent whose parameters could not be checked, with the reason.
+        """
         touched = {"/".join(change.address.split("/")[:2]): change for change in changes}
         checked = self._catalogue.check(list(_agent_uses(root, touched)))
         problems = [
@@ -97,7 +100,7 @@ def _address(primitive: Any) -> str:
 
 
 def _agent(primitive: Any) -> str:
-    """Return class, provider and type of a primitive, its template's where it has one."""
+    """Return a primitive's agent as ``class:provider:type``, from its template if it uses one."""
     owner = _template(primitive) if primitive.get("template") else primitive
     if owner is None:
         return ""
@@ -135,7 +138,11 @@ def _dereference(element: Any) -> Any:
 def _touched_options(
     root: Any, touched: Iterable[str]
 ) -> Iterator[tuple[Vocabulary, str, dict[str, str]]]:
-    """Yield the changed cluster properties and resource defaults, with schema and address."""
+    """Yield the cluster properties and resource defaults whose addresses are in ``touched``.
+
+    For each attribute set, this yields the schema of its options, their address prefix (such as
+    ``cib:property``), and their values by name.
+    """
     for path, vocabulary, place in (
         ("crm_config/cluster_property_set", PROPERTIES, "cib:property"),
         ("rsc_defaults/meta_attributes", META_ATTRIBUTES, "cib:rsc_defaults"),

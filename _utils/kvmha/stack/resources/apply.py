@@ -1,4 +1,4 @@
-"""Bringing the CIB to its desired state: the plan, and the patch."""
+"""Plans the changes that bring the CIB to its desired state, and applies them as a patch."""
 
 from __future__ import annotations
 
@@ -37,12 +37,13 @@ def plan(
 ) -> Plan:
     """Plan the changes to the CIB, with notes on how the cluster would react.
 
-    Without a running cluster, the plan starts from an empty CIB. ``after`` is a configuration that
-    will have been applied first. ``losses`` adds notes on the resources that could not run after
-    the loss of a node. Raises KvmhaError if Pacemaker would not accept the result.
+    Without a running cluster, the plan starts from an empty CIB. If ``after`` is given, the plan
+    assumes that this other configuration has already been applied. ``losses`` adds notes on the
+    resources that could not run after the loss of a node. Raises KvmhaError if Pacemaker would not
+    accept the result.
 
-    Runs one command without changes, three with changes, and four if resources are disturbed.
-    ``losses`` adds one, and one for each node.
+    Runs one command if nothing changes, three if something does, and four if resources are
+    disturbed. ``losses`` adds one more command, plus one for each node.
     """
     base, edit = query(runner, cib_file), _Edit(runner, desired, is_preview=True)
     proposal = edit(switch.edit(base, after).simulated if base and after else base)
@@ -67,9 +68,10 @@ def export(
 
 
 def marks(runner: Runner, desired: DesiredCib | None, cib_file: str | None = None) -> list[Any]:
-    """Return the operators' manual overrides in the CIB that ``desired`` lacks; see ``archive``.
+    """Return the manual overrides that operators have put in the CIB and that ``desired`` lacks.
 
-    Raises KvmhaError when Pacemaker does not run here and no file is named.
+    The module ``archive`` finds out since when each override exists, and where it came from. Raises
+    KvmhaError if Pacemaker does not run here and ``cib_file`` is not given.
     """
     text = require_cib(runner, cib_file)
     return archive.marks_as_data(text, desired and desired.tree, live=cib_file is None)
@@ -104,10 +106,12 @@ def apply(
 
     Raises StalePlan if ``expect`` is given and is not the plan's digest. The digest omits the CIB's
     epoch, since unrelated changes do no harm. Raises Refused if the impact exceeds ``allow``, and
-    KvmhaError if Pacemaker does not run here. Waits only if a VM or an IP address moves. A live
-    cluster with VMs needs ``switch_agents``: see ``agent_switch``.
+    KvmhaError if Pacemaker does not run here. The call waits for the cluster only if a VM or an IP
+    address moves. For a live cluster with VMs, pass the callback ``switch_agents``, which changes
+    resource definitions without a restart: see ``agent_switch``.
 
-    Runs one command without changes, three with changes, and four if resources are running.
+    Runs one command if nothing changes, three if something does, and four if resources are also
+    running.
     """
 
     def approved(todo: Plan) -> None:
@@ -141,10 +145,11 @@ def _apply_to_file(edit: _Edit, approved: Approval, path: str) -> Plan:
 
 
 def _without_new_mount_orders(base: str, new: str) -> str:
-    """Return ``new`` without the constraints that order existing VMs after a new filesystem.
+    """Return the CIB ``new`` without the constraints that order existing VMs after a new mount.
 
-    An earlier stage mounts that cluster filesystem. The simulation would see both changes in one
-    transition, and predict a restart of those VMs.
+    A deployment mounts a new cluster filesystem in one stage, and adds these constraints in a later
+    one, so no VM restarts. A preview simulates both changes in a single transition. With the
+    constraints, it would wrongly predict a restart of those VMs.
     """
     known = set(cib.view(base).xpath("configuration/resources/*/@id"))
     mounts = "configuration/resources/clone[primitive[@provider='kvmha'][@type='Filesystem']]/@id"
@@ -162,8 +167,9 @@ def _without_new_mount_orders(base: str, new: str) -> str:
 class _Edit:
     """A callable that merges ``desired`` into a CIB, and remembers its last ``proposal``.
 
-    If resources must change without a restart (``switches``) and the caller will do that
-    (``can_switch``), the CIB is returned unchanged.
+    A call sets ``switches`` if some resources must be redefined without a restart. If the caller
+    has set ``can_switch``, it will make these changes separately. The call then returns the CIB
+    unchanged.
     """
 
     runner: Runner
@@ -178,9 +184,11 @@ class _Edit:
     def __call__(self, base: str | None) -> Proposal:
         """Edit and check the CIB ``base``; None stands for a cluster that does not run yet.
 
-        After a concurrent change, the same edits are not checked again if the status section is
-        unchanged: that change could as well have come just after ours. The check is the slowest
-        part, and any write during it would force another retry.
+        The call is repeated if another client changes the CIB before the patch is sent. The check
+        is then skipped if the edits and the CIB's status section are the same as before. This is
+        safe, because the other client's change could just as well have come right after the patch.
+        It is also needed: the check is the slowest part, and any write during it would force
+        another retry.
         """
         desired = self.desired
         if base is None and desired.by_memory:  # the hosts of a new cluster will record theirs
@@ -221,7 +229,10 @@ class _Edit:
         return Proposal(edited.text, plan)
 
     def marks(self, *, live: bool) -> Iterable[str]:
-        """Return notes on operators' overrides. Reads files, so do not call it before a patch."""
+        """Return notes on the manual overrides that operators have put in the CIB.
+
+        This reads files, which takes time. Do not call it between reading the CIB and patching it.
+        """
         if self.base is None:
             return ()
         return archive.notes(self.base, self.proposal.new, self.desired.tree, live=live)

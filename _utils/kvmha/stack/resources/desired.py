@@ -73,7 +73,11 @@ def build(
 def by_part(
     spec: ClusterSpec, changes: Iterable[Change], parts: Sequence[str] = PARTS
 ) -> dict[str, tuple[Change, ...]]:
-    """Assign each change to the first stage in ``parts`` that defines its object, or the last."""
+    """Group ``changes`` by the stage that makes them.
+
+    A change belongs to the first stage in ``parts`` that defines the changed CIB object. If no
+    stage defines that object, the change belongs to the last stage.
+    """
     shares: dict[str, list[Change]] = {part: [] for part in parts}
     objects = functools.cache(lambda part: set(map(_object, _addresses(spec, part))))
     for change in changes:
@@ -88,7 +92,7 @@ def _addresses(spec: ClusterSpec, part: str) -> Iterator[str]:
 
 
 def _object(of_value: str) -> str:
-    """Return the address of the resource, constraint or property in which a value is."""
+    """Shorten the address ``of_value`` to that of its resource, constraint or property."""
     return "/".join(of_value.split("/")[:2])
 
 
@@ -137,13 +141,17 @@ def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
 
 
 def _former_fencing(spec: ClusterSpec) -> Iterator[Former]:
-    """Yield the fencing settings to remove, which suit another node count or SBD mode."""
+    """Yield the obsolete fencing settings, which kvmha sets for another node count or SBD mode."""
     if "fencing" not in spec.as_found:
         yield from (Former(*setting) for setting in fencing.former(spec))
 
 
 def _former_params(spec: ClusterSpec) -> Iterator[Former]:
-    """Yield the VM parameters of disabled features; an earlier stage would restart the VMs."""
+    """Yield the VM resource parameters to remove because their features are disabled.
+
+    Only the last stage (``vms``) may remove them. Doing so in an earlier stage would restart the
+    VMs.
+    """
     for vm in spec.vms:
         param = functools.partial(Former, vm.resource, "instance_attributes")
         if vm.monitor is None and spec.filesystem_of(vm) is not None:

@@ -25,9 +25,11 @@ def adopted(cib: str) -> dict[str, str]:
 
 
 def refuse_second(old: str, new: str) -> None:
-    """Raise Refused if the CIB ``new`` adds a resource for a domain that has one, or had one.
+    """Raise Refused if the CIB ``new`` adds a second resource for the same libvirt domain.
 
-    Pacemaker does not order the stop of one resource before the start of another.
+    This also applies if the first resource is only in the CIB ``old``, and is being removed.
+    Pacemaker would not wait for the old resource to stop before it starts the new one, so the
+    domain could run twice.
     """
     before = _configs(old)
     every = before | _configs(new)

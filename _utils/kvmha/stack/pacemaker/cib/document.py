@@ -1,4 +1,4 @@
-"""The desired CIB, and functions that read a CIB's text."""
+"""Defines the data that describes a desired CIB, and parses the XML text of a CIB."""
 
 from __future__ import annotations
 
@@ -55,9 +55,11 @@ class Former:
 
 @immutable
 class ByMemory:
-    """The memory ``needs`` (MiB) and ``stickiness`` of each VM resource, for placement by memory.
+    """The values that Pacemaker needs to place VMs by the memory of the hosts.
 
-    They apply if the hosts have recorded their memory in the CIB, or if ``is_chosen`` is set.
+    ``needs`` maps each VM resource to its memory in MiB, and ``stickiness`` to its stickiness.
+    These values are written if the hosts have recorded their memory in the CIB. With ``is_chosen``,
+    they are written even if the hosts have not.
     """
 
     needs: Mapping[str, int]
@@ -72,15 +74,17 @@ class DesiredCib:
     ``tree``: the ``configuration`` element, without the ids that can be derived.
     ``families``: id prefixes; a constraint with such an id is removed unless it is in ``tree``.
     ``unmanaged``: the policy for all other objects: ``keep``, ``report`` or ``remove``.
-    ``types``: compares the values of agents' parameters.
+    ``types``: the object that compares and validates the values of agents' parameters.
     ``gone``: ids of resources to remove, with the constraints that refer only to them.
     ``aside``: ids of resources that another step removes.
     ``shorten_wait``: permits lowering ``stonith-watchdog-timeout`` (see ``watchdog_wait``).
     ``secrets``: values that are never shown, wherever they occur.
     ``owners``: the VM of each resource that serves only one VM.
     ``initial``: (resource, parameter) pairs that are set only when the resource is created.
-    ``bridged``: such pairs that keep their value while the CIB has the property SBD_BRIDGE.
-    ``defaults``: cluster properties, each with the values that kvmha uses; other values are kept.
+    ``bridged``: (resource, parameter) pairs that keep their value while the SBD disks are being
+    changed, which the cluster property SBD_BRIDGE indicates.
+    ``defaults``: cluster properties, each with the values that kvmha itself may have set. If the
+    CIB has any other value for such a property, that value is kept.
     ``leavers``: whether each VM gets a default ``migration-threshold`` (see ``thresholds``).
     """
 

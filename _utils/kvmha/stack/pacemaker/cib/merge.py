@@ -43,9 +43,9 @@ from kvmha.stack.pacemaker.options import CLUSTERS_OWN
 class MergeResult:
     """The merged CIB text, with the changes that were made and notes.
 
-    ``kept`` has the addresses of the objects that are not in the pillar, which
-    ``unmanaged: remove`` would delete. It omits constraints that refer only to such resources, and
-    go with them.
+    ``kept`` has the addresses of the objects that are in the CIB but not in the pillar. The policy
+    ``unmanaged: remove`` would delete them. A constraint that refers only to resources in ``kept``
+    is not listed, since it would be deleted together with them.
     """
 
     text: str
@@ -82,8 +82,9 @@ def merge(text: str, desired: DesiredCib) -> MergeResult:
 def _without_secrets(secrets: frozenset[str], changes: list[Change]) -> Iterator[Change]:
     """Yield ``changes`` with ``secrets`` masked in their old values.
 
-    The CIB may hold a secret where the pillar declares none. New values come from the caller's own
-    data, which marks its secrets.
+    Old values come from the CIB, which may hold a secret in a parameter that the pillar does not
+    declare as secret. New values need no masking here: they come from the caller's own data, in
+    which secrets are already marked.
     """
     for change in changes:
         old = change.old and without_values(change.old, secrets)
@@ -158,7 +159,12 @@ class _Merger(Removal):
         self.update(current, desired)
 
     def is_free(self, parent: Any, desired: Any, current: Any) -> bool:
-        """Return False, and record a problem, if the resource's id or position is taken."""
+        """Return True if the resource ``desired`` can be put under ``parent``.
+
+        Records a problem and returns False in three cases: another object has the resource's id,
+        the resource is in a group or clone that the desired CIB lacks, or it is a clone that
+        already contains a different resource.
+        """
         known = len(self.problems)
         taken = self.ids.get(desired.get("id"))
         place = f"cib:{desired.tag}/{desired.get('id')}"
@@ -177,7 +183,11 @@ class _Merger(Removal):
         return len(self.problems) == known
 
     def is_foreign_parent(self, holder: Any, parent: Any) -> bool:
-        """Return True if ``holder`` is a foreign group or clone, whose members must not move."""
+        """Return True if a resource's current parent, ``holder``, is not in the desired CIB.
+
+        kvmha must not move a resource out of such a group or clone. Returns False if ``holder`` is
+        the desired ``parent``, or the section ``resources`` itself.
+        """
         if holder is parent or holder.tag == "resources":
             return False
         return self.in_tree(holder.get("id")) is None
@@ -204,7 +214,10 @@ class _Merger(Removal):
             self.updated(f"{address(element)}@in", *names)
 
     def create(self, parent: Any, desired: Any) -> None:
-        """Create ``desired`` and all in it; resources in it that are there already are moved."""
+        """Create the element ``desired`` with its descendants under ``parent``.
+
+        A member resource that already exists elsewhere in the CIB is moved into the new element.
+        """
         new = copy.deepcopy(desired)
         inner = [
             child for child in desired if child.tag in RESOURCES and child.get("id") in self.ids
@@ -247,7 +260,10 @@ class _Merger(Removal):
                     yield from self.creations(child)
 
     def check_kept(self, new: Any) -> None:
-        """Note a problem for each secret that neither the pillar nor the cluster knows."""
+        """Record a problem for each secret in the new element ``new`` whose value the pillar lacks.
+
+        Such a value is normally kept from the CIB, but a new element has no value there.
+        """
         for pair in new.iter("nvpair"):
             if pair.attrib.pop(KEPT, None):
                 self.problem(
@@ -281,7 +297,10 @@ class _Merger(Removal):
             self.merge_children(current, desired)
 
     def merge_references(self, current: Any, desired: Any) -> None:
-        """Replace the references in ``current`` unless they match ``desired``, also in order."""
+        """Make the reference children of ``current``, such as ``resource_ref``, match ``desired``.
+
+        They are all replaced if their ids or their order differ.
+        """
         for tag in REFERENCES:
             new_ids = [reference.get("id") for reference in desired.iterfind(tag)]
             old_ids = [reference.get("id") for reference in current.iterfind(tag)]
@@ -315,7 +334,11 @@ class _Merger(Removal):
     # -- name-value pairs ------------------------------------------------------------------------
 
     def merge_values(self, current: Any, desired: Any, taken: set[Any]) -> None:
-        """Update each desired nvpair in whichever plain set of ``current`` has it, or add it."""
+        """Merge the nvpairs of the attribute set ``desired`` into the element ``current``.
+
+        An nvpair is updated in every unconditional set of ``current`` that has it, and is added if
+        none has. The sets in ``taken`` are left out.
+        """
         sets = plain_sets(current, desired.tag, taken)
         self.claims |= dict.fromkeys(sets, desired)
         named = pairs_by_name(sets)
@@ -394,7 +417,11 @@ class _Merger(Removal):
         self.created(address(current), shown_pair(teller, name, value) or "value unchanged")
 
     def replace_form(self, current: Any, name: str) -> None:
-        """Remove the attribute or children ``name``, which the pillar expresses in another form."""
+        """Remove the attribute ``name`` and the child elements with that tag from ``current``.
+
+        This is for a setting that the pillar expresses with another XML construct than the CIB
+        does.
+        """
         if current.get(name) is not None:
             self.delete_attribute(current, name)
         for child in current.findall(name):

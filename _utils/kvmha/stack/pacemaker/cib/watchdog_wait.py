@@ -1,8 +1,9 @@
-"""How long the cluster waits for a lost node's watchdog: ``stonith-watchdog-timeout``.
+"""Reads ``stonith-watchdog-timeout`` from a CIB, and detects changes that lower it.
 
-It must exceed every node's watchdog timeout. Pacemaker refuses to start, or exits, on a node
-where it is positive and not longer than ``SBD_WATCHDOG_TIMEOUT``. A node that is considered
-dead too early still writes to the shared disks. Source: Pacemaker Explained.
+This property is how long the cluster waits for a lost node's watchdog to reset that node. It must
+exceed every node's watchdog timeout, because a node that is considered dead too early still writes
+to the shared disks. Pacemaker refuses to start, or exits, on a node where the property is positive
+and not longer than ``SBD_WATCHDOG_TIMEOUT``. Source: Pacemaker Explained.
 """
 
 from __future__ import annotations

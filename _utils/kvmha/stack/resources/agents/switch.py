@@ -1,8 +1,9 @@
-"""CIB edits that change the agent or the parameters of VMs and mounts without a restart.
+"""Edits a CIB to change the agent or the parameters of VMs and mounts without a restart.
 
-Pacemaker restarts a resource whose definition changes, unless it is unmanaged until it has been
-probed with the new one. A *switch* is such a change. A *hold* is the set of meta attributes that
-keeps a resource unmanaged meanwhile; it expires by itself.
+Pacemaker restarts a resource whose definition changes. It does not if the resource stays unmanaged
+until it has been probed with the new definition. A *switch* is a change that is made in this way. A
+*hold* is the set of meta attributes that keeps a resource unmanaged during a switch. A hold expires
+by itself.
 """
 
 from __future__ import annotations
@@ -40,10 +41,11 @@ _NOT_RUNNING, _NOT_INSTALLED = "7", "5"
 
 @immutable
 class Edited:
-    """A CIB with the desired changes; ``simulated`` is the variant for predicting disruptions.
+    """The result of merging the desired configuration into a CIB.
 
-    The resources in ``switched`` must be changed while unmanaged, since a plain patch restarts
-    them.
+    ``text`` is the new CIB. ``switched`` lists the resources that must be changed while they are
+    unmanaged, since a plain patch would restart them. In ``simulated``, these resources keep their
+    old definitions, so that a simulation of that CIB predicts no restart for them.
     """
 
     text: str
@@ -56,7 +58,7 @@ class Edited:
 def edit(text: str, desired: DesiredCib) -> Edited:
     """Merge ``desired`` into the CIB ``text``, and find the resources to change without a restart.
 
-    An interrupted change of that kind is planned to be finished.
+    If an earlier change without a restart was interrupted, the result includes a step to finish it.
     """
     ours, unfinished, base = _wrapped(desired.tree, OURS), [], text
     if ours and PREFIX in text and leftovers(root := parse(text)):
@@ -153,7 +155,7 @@ def has_agent(root: Any, kind: str, now: float) -> dict[str, bool | None]:
 
 
 def not_installed(root: Any, node: str) -> list[str]:
-    """Return the resources whose probe on ``node`` found no agent of kvmha."""
+    """Return the resources that use a kvmha agent and whose probe on ``node`` found it missing."""
     probe = f"lrm_rsc_op[@operation='monitor'][@interval='0'][@rc-code='{_NOT_INSTALLED}']"
     path = f"{_MEMBERS}[@uname=$node]//lrm_resource[@provider='{OURS}'][{probe}]/@id"
     return list(map(str, root.xpath(path, node=node)))
@@ -170,12 +172,14 @@ def _stock_types(primitives: Iterable[Any]) -> list[str]:
 
 
 def begin(root: Any, edited: Edited, until: float) -> None:
-    """Redefine the switched resources in ``root``, and unmanage resources up to the time ``until``.
+    """Give the resources in ``edited.switched`` their new definitions in the CIB ``root``.
 
-    All but fence devices are unmanaged: while a VM is probed, Pacemaker would move or stop its
-    dependents. Maintenance mode cancels the monitor of a switched resource. Pacemaker would
-    otherwise replace the monitor, may lose the new one's result, and then restarts the VM for that
-    timeout.
+    All resources except fence devices are also made unmanaged until the time ``until``. Otherwise
+    Pacemaker would move or stop the resources that depend on a VM while that VM is probed.
+
+    The redefined resources are also put in maintenance mode, which cancels their monitors.
+    Otherwise Pacemaker would replace each monitor, and could lose the result of the new one. It
+    would treat that as a timeout, and restart the VM.
     """
     clear(root)
     models, end = _primitives(parse(edited.text)), utc(until, "%Y-%m-%d %H:%M:%SZ")
@@ -200,7 +204,10 @@ def history(root: Any, resource: str) -> str:
 
 
 def _wrapped(configuration: Any, *providers: str) -> dict[str, Any]:
-    """Return the VMs and the storage whose agent is from one of ``providers``."""
+    """Return the VM and storage primitives whose agent is from one of ``providers``, by id.
+
+    Only the agent types that kvmha wraps with an agent of its own are included.
+    """
     primitives = configuration.iterfind("resources//primitive")
     found = (item for item in primitives if item.get("provider") in providers)
     return {item.get("id"): item for item in found if item.get("type") in _GAINS}
