@@ -133,7 +133,8 @@ def _propose_stop(runner: Runner, vms: tuple[str, ...], force: bool, base: str) 
 def cut_power(runner: Runner, vms: Sequence[str], seconds: float, uri: str = SYSTEM) -> None:
     """Destroy each of ``vms`` on this host, as soon as Pacemaker has begun to stop it.
 
-    Any earlier, Pacemaker would record a failure, and tiers would not stop in their order.
+    If a VM were destroyed earlier, Pacemaker would record a failure, and the tiers of VMs would not
+    stop in their configured order.
     """
     if not vms:
         return
@@ -180,7 +181,8 @@ def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
 def start(here: NodeContext, vms: tuple[str, ...], approved: Plan = _NOTHING) -> Plan:
     """Start ``vms`` and wait until they run; raise KvmhaError if one does not start.
 
-    A caller that has locked the VMs itself passes no ``approved`` plan.
+    The VMs that the plan ``approved`` starts or moves are locked meanwhile. A caller that already
+    holds their locks must therefore omit ``approved``.
     """
     with lock.vm_locks(folders_in(here, approved), "a start"):
         return start_with(here.runner, vms, approved, here.tell)

@@ -70,8 +70,8 @@ def devices(spec: ClusterSpec, agent: str) -> list[Resource]:
 def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
     """Return the SBD fence resource, configured to survive the loss of its disks.
 
-    Every node fences with it, wherever it runs and even while it has failed everywhere
-    (``cib_device_update`` in Pacemaker's fencer). So it needs no clone.
+    The resource needs no clone. Every node can fence with it, wherever it runs and even while it
+    has failed on all nodes (``cib_device_update`` in Pacemaker's fencer).
     """
     disks = {"devices": ",".join(spec.fencing.disks)} if agent == "fence_sbd" else {}
     delay = timeouts.derive(spec).delay_max
@@ -142,10 +142,13 @@ def _device_id(spec: ClusterSpec, name: str) -> str:
 
 
 def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str | None]]:
-    """Yield the owner, set tag, name and value of each obsolete fencing setting to remove.
+    """Yield each obsolete fencing setting, so that it can be removed from the CIB.
 
-    These are the two-node delays in a larger cluster, and ``stonith-watchdog-timeout`` without
-    diskless SBD. The latter is removed whatever its value: without SBD, Pacemaker exits.
+    Each item has the CIB section or resource id, the XML tag of the attribute set, the setting's
+    name, and its value. The two-node delays are obsolete unless there are two nodes and no qdevice.
+
+    Without diskless SBD, ``stonith-watchdog-timeout`` is obsolete too. Its value is given as None,
+    which matches any value, because Pacemaker exits if it is set and SBD does not run.
     """
     if not timeouts.are_two(spec):
         for owner, tag, params in (

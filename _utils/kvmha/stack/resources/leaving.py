@@ -29,10 +29,11 @@ def stop(root: Any, vms: Sequence[Vm]) -> None:
 
 
 def with_stop_timeouts(plan: Plan, root: Any, vms: Sequence[Vm]) -> tuple[Plan, DesiredCib | None]:
-    """Return ``plan`` with the pillar's ``stop_timeout`` in its impact, and the CIB that sets it.
+    """Apply the pillar's ``stop_timeout`` to the VMs that ``plan`` stops.
 
-    Covers only the VMs that the plan stops and whose timeout differs in the CIB ``root``. The time
-    for the forced stop is unchanged.
+    Returns a copy of the plan whose outage descriptions name the new timeouts, and the CIB changes
+    that set those timeouts (None if there are none). Only VMs whose timeout differs in the CIB
+    ``root`` are covered. The extra time for powering a VM off after its shutdown stays the same.
     """
     known, impact, resources = services.of_cib(root), list(plan.impact), []
     for vm, primitive in _primitives(root, vms):

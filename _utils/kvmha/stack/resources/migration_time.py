@@ -1,4 +1,4 @@
-"""How long migrations, stops and emptying a host may take."""
+"""Calculates the time limits for migrating VMs, stopping them, and evacuating a host."""
 
 from __future__ import annotations
 
@@ -71,7 +71,8 @@ def _to_start_serially(spec: ClusterSpec) -> timedelta:
 def at_once(spec: ClusterSpec) -> int:
     """Return the maximum number of parallel migrations.
 
-    Without a limit, it is the number of VMs rounded up, so that adding a VM rarely changes it.
+    If the CIB sets ``migration-limit`` to unlimited, this is the number of VMs, rounded up to a
+    power of two. Because of the rounding, adding a VM rarely changes the result.
     """
     limit = spec.cib.property("migration-limit")
     if limit is None:

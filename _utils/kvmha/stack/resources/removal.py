@@ -80,12 +80,14 @@ def plan_vm(
 ) -> Removal:
     """Plan to stop ``vm`` and remove it from the CIB; its disks and its XML stay.
 
-    ``desired`` is the whole desired CIB: until it is applied, other resources may depend on the VM.
-    A deployment passes ``others``, its allowed impact. All absent VMs are then removed together, if
-    that is allowed and none is refused.
+    ``desired`` is the whole desired CIB. It is needed because other resources may depend on the VM
+    until that CIB is applied.
 
-    Raises Refused for an unknown VM, since its name may be a typo. Within a deployment this is a
-    note instead: only the deployment's plan may refuse.
+    A deployment passes the disruption that it allows as ``others``. The plan then covers all VMs
+    with ``state: absent`` at once, unless that exceeds the allowance or one removal is refused.
+
+    Raises Refused if the VM has neither a resource nor a directory, since its name may be a typo.
+    With ``others``, the plan gets a note instead: only a deployment's overall plan may refuse.
     """
     text = pacemaker.query(runner)
     if text is None:
@@ -158,7 +160,10 @@ def _kept(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def _refuse_unknown(spec: ClusterSpec, vm: Vm, ids: Sequence[str]) -> None:
-    """Raise Refused if ``vm`` has no directory; ``ids`` are the resources to suggest instead."""
+    """Raise Refused if all filesystems are mounted and none has a directory for ``vm``.
+
+    ``ids`` lists the resources in the CIB. The error suggests VM names from that list.
+    """
     mounts, places = host.mounts(), [filesystem.mount for filesystem in spec.storage.filesystems]
     if any(place not in mounts or Path(place, vm.name).is_dir() for place in places):
         return

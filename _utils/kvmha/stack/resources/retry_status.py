@@ -1,4 +1,4 @@
-"""The cluster status, with the retry limits of the resources that Pacemaker has given up on."""
+"""Reads the cluster status, and adds details on the resources that Pacemaker has given up on."""
 
 from __future__ import annotations
 
@@ -13,10 +13,11 @@ from kvmha.stack.resources import retries
 def status_and_limits(
     runner: Runner, cib_file: str | None = None, *, timeout: float = 60.0
 ) -> dict[str, Any]:
-    """Return the cluster status, with ``limits`` for resources that Pacemaker has given up on.
+    """Return the cluster status, with details on the resources that Pacemaker has given up on.
 
-    These need a second command: see ``retries.limits``. ``retried`` lists those of them that
-    kvmha's Retry agent tries again.
+    For each such resource, the key ``limits`` has the nodes that it may run on, and whether its
+    failures expire (see ``retries.limits``). This takes a second command, which reads the CIB. The
+    key ``retried`` lists the given-up resources that kvmha's Retry agent tries again.
     """
     answer = pacemaker.status(runner, cib_file, timeout=timeout)
     text = pacemaker.query(runner, cib_file) if answer["given_up"] else None

@@ -47,7 +47,8 @@ def apply(
 def propose(runner: Runner, spec: ClusterSpec, name: str, memory: int, base: str) -> Proposal:
     """Return the CIB ``base`` with the node's capacity, if the cluster places VMs by memory.
 
-    A cluster without resources counts as new. An increase has no impact, like a host that returns.
+    A cluster that has no resources yet gets the placement default of a new cluster. A larger
+    capacity is planned without any disruption, just like the return of a host.
     """
     root = cib.parse(base)
     configuration = root.find("configuration")

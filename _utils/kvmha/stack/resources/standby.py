@@ -37,7 +37,8 @@ class Switch:
 def standby(nodes: Sequence[str], reason: str) -> list[Switch]:
     """Return the node attributes that put ``nodes`` into standby; an empty ``reason`` ends it.
 
-    ``reason`` is one of REASONS. It is recorded so that the next run knows which job was killed.
+    ``reason`` is one of REASONS, and names the job that needs the standby. It is stored in a node
+    attribute, so that a later run knows which job left the node in standby if that job is killed.
     """
     if reason and reason not in REASONS:
         raise KvmhaError(f"reason: {reason!r} is unknown", hint=", ".join(REASONS))
@@ -55,9 +56,10 @@ def stop_all(on: bool) -> list[Switch]:
 def plan(runner: Runner, switches: Sequence[Switch]) -> Plan:
     """Plan to set ``switches``, with the impact on the VMs and IP addresses they interrupt.
 
-    A node that leaves standby is planned as if it had joined. Raises Refused, with all reasons, if
-    a node would keep resources, a VM could run nowhere else, or a node would be fenced. A pinned VM
-    is exempt: it stops, and Pacemaker starts it when the standby ends.
+    A node that leaves standby is planned as if it were online. Raises Refused, with all reasons, if
+    resources would stay on a node in standby, a VM could run nowhere else, or a node would be
+    fenced. A VM that is pinned to its host causes no refusal: it stops, and Pacemaker starts it
+    again when the standby ends.
     """
     return _propose(runner, switches, pacemaker.require_cib(runner)).plan
 
@@ -81,9 +83,10 @@ def apply(
     expect: str | None = None,
     tell: Callable[[str], None] = lambda _: None,
 ) -> Plan:
-    """Set ``switches`` at once; otherwise a VM could move to a node that is emptied next.
+    """Set all ``switches`` in a single CIB update.
 
-    Raises StalePlan unless ``expect`` is the plan's digest. If a migration fails, the nodes stay in
+    If they were set one by one, a VM could move to a node that goes into standby next. Raises
+    StalePlan unless ``expect`` is the plan's digest. If a migration fails, the nodes stay in
     service.
     """
     nodes = [switch.node for switch in switches if switch.name == "standby" and switch.on]
@@ -103,9 +106,10 @@ def apply(
 def without_node(
     runner: Runner, node: str, restart: Callable[[], None], tell: Callable[[str], None]
 ) -> Plan:
-    """Migrate the VMs of ``node``, and keep them away while ``restart`` stops its Pacemaker.
+    """Migrate the VMs off ``node``, and keep them away while ``restart`` stops Pacemaker there.
 
-    A migration that failed during that stop would cost a restart of the VM.
+    The VMs move first, because a VM whose migration fails while Pacemaker is stopping would have to
+    be restarted.
     """
 
     def edit(base: str) -> Proposal:
@@ -149,7 +153,10 @@ def _fates_of_pinned(todo: Plan, pins: Mapping[str, str], emptied: set[str]) -> 
 
 
 def _with_impact(change: Change, name: str, cost: Disruption) -> Change:
-    """Return ``change`` with its impact on ``name``; attributes that record a reason have none."""
+    """Return ``change``, marked as causing the disruption ``cost`` to the service ``name``.
+
+    A change to an attribute that only records the reason for a standby is returned unmarked.
+    """
     is_reason = change.address.rpartition("/")[2].removeprefix("kvmha-") in REASONS
     return change if is_reason else change.hitting(name, cost)
 

@@ -1,4 +1,4 @@
-"""Pacemaker resources for storage failover: the clone ``storage-watch``, and its bans."""
+"""Builds the clone ``storage-watch``, and the constraints that avoid hosts with lost disks."""
 
 from __future__ import annotations
 
@@ -31,8 +31,9 @@ SAN_NAMES = ("/dev/disk/by-id/", "/dev/mapper/")
 class Watched:
     """A filesystem, volume group or LUN, with the disks that a host must be able to read.
 
-    ``holds`` are mount points and exclusive volumes. A host that has lost the disks cannot release
-    them, so it is fenced if it has one in use.
+    ``holds`` lists the mount points and exclusively activated volumes on these disks. A host that
+    has lost the disks can neither unmount nor deactivate anything on them. It is therefore fenced
+    if it has one of the listed items in use.
     """
 
     name: str
@@ -82,8 +83,8 @@ def constraints(spec: ClusterSpec, vm: Vm) -> Iterator[Constraint]:
 def mount_constraints(spec: ClusterSpec) -> Iterator[Constraint]:
     """Yield constraints that ban each single-host mount from hosts that have lost its disks.
 
-    Its VMs follow it. Cluster filesystems need none: a host that loses one is fenced, and cannot
-    mount it afterwards.
+    The VMs on such a filesystem move with its mount. Cluster filesystems need no ban: a host that
+    loses their disks is fenced, and cannot mount them afterwards.
     """
     single = (each for each in spec.storage.filesystems if not each.is_shared)
     return (_ban(each.resource, _filesystem(spec, each).name) for each in single)
@@ -105,7 +106,11 @@ def _block_storage(spec: ClusterSpec, vm: Vm) -> list[Watched]:
 
 
 def _groups_and_luns(spec: ClusterSpec, vm: Vm) -> tuple[list[VolumeGroup], list[str]]:
-    """Return the VM's volume groups and LUNs; with ``avoid``, raw XML disks count as local."""
+    """Return the volume groups and the LUNs that ``vm`` uses.
+
+    If the VM must avoid some hosts (``avoid`` in the pillar), LUNs that only its raw domain XML
+    names are assumed to be local disks, and are left out.
+    """
     volumes = [model_volumes.lookup(spec, disk.volume) for disk in vm.disks]
     luns = [disk.device for disk in vm.disks if disk.device]
     for source in disk_sources.domain_devices(spec, vm):
@@ -133,7 +138,10 @@ def _group(group: VolumeGroup) -> Watched:
 
 
 def _lun(spec: ClusterSpec, device: str) -> Watched:
-    """Name a LUN after its file, with a digest of its path if an earlier LUN has that name."""
+    """Return the ``Watched`` entry for the LUN ``device``, named after its device file.
+
+    If an earlier LUN in the pillar has the same name, a hash of the path is appended.
+    """
     name = _short_name(device)
     luns = (lun for vm in spec.vms for lun in _groups_and_luns(spec, vm)[1])
     if next((lun for lun in luns if _short_name(lun) == name), device) != device:

@@ -41,7 +41,10 @@ def default_properties(spec: ClusterSpec) -> dict[str, str]:
 
 
 def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
-    """Map each cluster property that is left to kvmha's default to all values kvmha may give it."""
+    """Return the possible default values of each cluster property for which kvmha has a default.
+
+    Properties that the pillar sets are left out.
+    """
     ours = {
         "migration-limit": (str(migration_time.DEFAULT_LIMIT),),
         "shutdown-escalation": tuple(
@@ -59,8 +62,9 @@ def defaults(spec: ClusterSpec) -> dict[str, tuple[str, ...]]:
 def primitive(spec: ClusterSpec, vm: Vm, stickiness: str | None = None) -> Resource:
     """Return the VirtualDomain resource of ``vm``.
 
-    The agent's automatic utilization is off: it would write to the CIB at every monitor. A stop
-    timeout fences the node, so the timeout includes time to power the VM off after its shutdown.
+    The agent's automatic utilization is off: it would write to the CIB at every monitor. If the
+    stop operation times out, the node is fenced. So its timeout covers both the guest's shutdown
+    and a forced power-off after that.
     """
     stopping = vm.stop_timeout + vm.forced_stop_timeout
     forced = ZERO if _has_timeout_override(spec, vm, "stop", stopping) else vm.forced_stop_timeout
@@ -169,9 +173,10 @@ def on_filesystem(vm: Vm, filesystem: Filesystem) -> list[Constraint]:
 
 
 def _has_timeout_override(spec: ClusterSpec, vm: Vm, action: str, ours: timedelta) -> bool:
-    """Return True if the pillar's ``cib`` overrides the timeout ``ours`` of ``action``.
+    """Return True if the pillar's ``cib`` gives ``action`` another timeout than ``ours``.
 
-    The agent then divides that time itself.
+    With an overridden stop timeout, the resource agent itself divides the time between the guest's
+    shutdown and the forced power-off.
     """
     overrides = (item for item in flatten(spec.cib.resources) if item.id == vm.resource)
     timeouts = (each.timeout for item in overrides for each in item.ops if each.name == action)

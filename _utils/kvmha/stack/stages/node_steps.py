@@ -1,6 +1,7 @@
-"""The steps of each SLS of the nodes; ``kvmha.operations.steps.stages`` puts them in order.
+"""Lists the deployment steps that each SLS file runs on the nodes.
 
-Each lambda makes the step's handler, and imports its file only then.
+``kvmha.operations.steps.stages`` puts the SLS files in order. Each step creates its handler in a
+lambda, so that the handler's module is imported only when it is needed.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ _on_storage = partial(NodeStep, is_once=True, reads_storage=True)
 
 
 def _cib(name: str, part: str, *needs: str) -> NodeStep:
-    """Return the step that applies the CIB up to ``part``."""
+    """Return the step that applies the CIB's part named ``part``, and all parts before it."""
     return _once(
         name,
         "pacemaker.configured",

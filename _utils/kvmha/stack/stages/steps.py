@@ -46,17 +46,21 @@ Trigger = Kind | Cause | str  # a string is the name of a stage that has changes
 class NodeStep:
     """A deployment step on the nodes, with the ID ``id``. ``handler`` plans and applies it.
 
-    An SLS renders it as the Salt state ``state`` with ``arguments``, which uses the same handler. A
-    step without a handler has no plan. ``allow`` is the disruption that needs no permission. The
-    step runs only after the steps in ``needs`` have succeeded.
+    An SLS renders the step as a call of the Salt state function ``state`` with ``arguments``. That
+    function uses the same handler. A step without a handler has no plan. ``allow`` is the
+    disruption that needs no permission. The step runs only after the steps in ``needs`` have
+    succeeded.
 
-    ``is_once``: only the leader node runs it. ``disks`` must be present before it can be planned.
-    ``reads_storage``: planning it may block on a shared filesystem. ``is_partial``: the plan of
-    another step includes its changes. ``drift`` is its name in the status's drift check, which
-    includes an ``is_slow`` step only on request.
+    If ``is_once`` is set, only the leader node runs the step. ``disks`` lists the disks that must
+    be present before the step can be planned. ``reads_storage`` means that planning may block on a
+    shared filesystem. ``is_partial`` means that another step's plan includes this step's changes.
 
-    A step runs on the nodes where its plan has changes, and on all nodes if the deployment's plan
-    has a trigger in ``due_with``. With ``affects_all``, its changes make every step run.
+    ``drift`` is the name under which the cluster status reports that the step has drifted from the
+    pillar. If ``is_slow`` is set, the status checks that only on request.
+
+    A step runs on the nodes where its plan has changes. It runs on all nodes if the deployment's
+    plan contains one of the triggers in ``due_with``. If ``affects_all`` is set, a change in this
+    step makes every step run.
     """
 
     id: str
@@ -81,10 +85,12 @@ class NodeStep:
 class NodeSls:
     """The SLS ``kvmha.node.NAME``, which the orchestration applies in its state ``id``.
 
-    A highstate has no health checks, so there it waits for ``needs``: names of other SLS files,
-    or IDs of steps. An SLS that the cluster does not use can still be applied by itself.
+    The orchestration checks the cluster's health between SLS files, but a highstate does not. In a
+    highstate, the SLS therefore waits for the SLS files and step IDs listed in ``needs``. An SLS
+    that the cluster does not use can still be applied by itself.
 
-    ``is_foreseen``: no earlier step can add work to it, so it can be skipped if its plan is empty.
+    ``is_foreseen`` means that no earlier step can add work to this SLS, so that it can be skipped
+    if its plan is empty.
     """
 
     id: str

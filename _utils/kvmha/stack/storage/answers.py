@@ -45,7 +45,7 @@ flock "$1/answers" true
 
 
 def before_reading(spec: ClusterSpec, filesystem: Filesystem) -> None:
-    """Raise KvmhaError unless ``filesystem`` responds early enough within ``deadlines.check``.
+    """Raise KvmhaError unless ``filesystem`` responds within 70% of ``deadlines.check``.
 
     The rest of that time is left for the caller's read.
     """
@@ -77,7 +77,11 @@ def require(filesystem: Filesystem, seconds: float, *, light: bool = False) -> N
 
 
 def _test(filesystem: Filesystem, seconds: float, lock: int) -> None:
-    """Read and lock the test file in a child that inherits ``lock``, whose mtime is the start."""
+    """Read and lock the test file in a child process; raise KvmhaError if that fails or hangs.
+
+    The child inherits the file descriptor ``lock``. The modification time of that descriptor's file
+    records when the test began.
+    """
     os.utime(lock)
     command = ["sh", "-c", _TEST, "sh", f"{filesystem.mount}/{FOLDER}"]
     try:

@@ -1,6 +1,7 @@
-"""With several corosync links, DLM must use SCTP.
+"""Checks that DLM uses SCTP if corosync has several links.
 
-Over TCP, the storage hangs when link 0 fails, because corosync goes on and nobody is fenced.
+Over TCP, the storage hangs when link 0 fails: corosync continues on another link, so no node is
+fenced.
 """
 
 from __future__ import annotations

@@ -83,7 +83,10 @@ def _system_inode(reader: Reader, sb: bytes, name: bytes) -> bytes:
 
 
 def _number_in_file(reader: Reader, inode: bytes, at: int, length: int) -> int:
-    """Read the integer at offset ``at`` of a file; with height 0, the data is in the inode."""
+    """Read the integer of ``length`` bytes at offset ``at`` of the file that has ``inode``.
+
+    If the file's tree of blocks has height 0, the data is stored in the inode itself.
+    """
     size, data, height = len(inode), inode[_HEADER:], _number(inode, _HEIGHT, 2)
     if height > _HIGHEST:
         raise ValueError(f"a GFS2 system file has an invalid height of {height}")

@@ -91,9 +91,10 @@ def observe(runner: Runner, device: str) -> storage_desired.ObservedDisk:
 
 
 def _note(device: str) -> Note:
-    """Read kvmha's progress note from ``device``, unless a grown GFS2 covers its offset.
+    """Read the progress note that kvmha writes near the end of ``device``.
 
-    A guest may have written there in that case.
+    Returns NO_NOTE if a GFS2 filesystem has grown over the note's offset, because the bytes there
+    may then be a guest's data.
     """
     with suppress(ValueError):
         if format_gfs2.end(partial(disk_io.read, device)) > blockdev.note_offset(device):
@@ -113,9 +114,9 @@ def carry_out(
 ) -> None:
     """Apply ``todo``: wipe ``disk``, run ``mkfs``, and mark the disk with its owner.
 
-    ``disk`` must have been held exclusively since before it was ``observed``. Raises KvmhaError if
-    ``is_there`` does not find the new filesystem, and StalePlan if another process wrote to the
-    disk meanwhile.
+    The caller must have opened ``disk`` exclusively before it took the observation ``observed``,
+    and must have kept it open. Raises KvmhaError if the callback ``is_there`` does not find the new
+    filesystem, and StalePlan if another process wrote to the disk meanwhile.
     """
     device = desired.filesystem.device
     if any(change.action is not Action.DELETE for change in todo.changes):
@@ -136,5 +137,8 @@ def make(runner: Runner, argv: Sequence[str]) -> None:
 
 
 def on_disk(argv: Sequence[str], device: str, disk: blockdev.Held) -> list[str]:
-    """Replace ``device`` in ``argv`` with the held disk's kernel name: a link could change."""
+    """Return ``argv`` with ``device`` replaced by the kernel device name of the opened ``disk``.
+
+    ``device`` may be a symlink, which could point to another disk by the time the command runs.
+    """
     return [disk.path if argument == device else argument for argument in argv]

@@ -1,4 +1,4 @@
-"""The state of the VMs' backups and other jobs, read from the VMs' folders and not the NAS."""
+"""Reads the state of the VMs' backups and other jobs from the VMs' folders, never from the NAS."""
 
 from __future__ import annotations
 
@@ -48,7 +48,11 @@ def scheduled_since(root: Path = Path("/")) -> float:
 
 
 def jobs(spec: ClusterSpec, node: str, running: Collection[str]) -> dict[str, str]:
-    """Return VM -> job, for the jobs that run on ``node`` and short jobs on the ``running`` VMs."""
+    """Return a description of the job that each VM is busy with, by VM name.
+
+    A job is included if its description names ``node``. For the VMs listed in ``running``, short
+    jobs from any node are included too, and so are the remains of an interrupted backup or clone.
+    """
     found = {}
     for vm, folder in _folders(spec):
         if vm in running and (folder / SCRATCH).exists():

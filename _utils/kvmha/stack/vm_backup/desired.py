@@ -1,4 +1,4 @@
-"""The systemd timer that runs the scheduled backups and proofs (boot tests) on a node."""
+"""Builds the systemd timer that runs the scheduled backups and their boot tests on a node."""
 
 from __future__ import annotations
 

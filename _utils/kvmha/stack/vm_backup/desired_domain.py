@@ -1,4 +1,7 @@
-"""A backup's domain XML, reduced to virtual hardware without references to a host. See ADR 54."""
+"""Reduces a backup's domain XML to virtual hardware, and adapts it for a new domain. See ADR 54.
+
+The reduced ("sanitized") XML has no references to a host.
+"""
 
 from __future__ import annotations
 
@@ -223,7 +226,8 @@ def identify(spec: ClusterSpec, root: Element, saved: Element, *, is_clone: bool
 def with_identity(text: str, vm: Vm, source: Element) -> str:
     """Return the domain XML ``text`` of a newly created VM with the UUID and MACs of ``source``.
 
-    XML that already has that UUID, or has none, is unchanged. MACs that the pillar sets are kept.
+    If ``text`` already has that UUID, or has no UUID at all, it is returned unchanged. MACs that
+    the pillar sets are kept.
     """
     root = domain.parse(text)
     if uuid_of(root) in ("", uuid_of(source)):

@@ -31,7 +31,11 @@ _UNKNOWN_SIZE = 64 << 30  # of a disk that has none in the pillar
 
 @immutable
 class Policy:
-    """The backup schedule and retention of one VM. ``rate`` is bytes/s; zero is off or no limit."""
+    """The backup schedule and retention of one VM.
+
+    ``rate`` is the speed limit in bytes per second. A value of zero turns a setting off, so a
+    ``rate`` of zero means no limit.
+    """
 
     every: timedelta
     full_every: timedelta
@@ -106,10 +110,11 @@ def due(spec: ClusterSpec, vm: str, history: History, now: float) -> list[str]:
 
 
 def next_run(spec: ClusterSpec, vm: Vm, history: History, now: float) -> Run | None:
-    """Return the run that ``vm`` needs first, if any.
+    """Return the backup or boot test that is due next for ``vm``, or None.
 
-    Backups that should be incremental come first, then full ones, then proofs. Within each group,
-    it is the one that was tried longest ago, and then the smallest.
+    The run's rank orders it among the runs of all VMs. Backups that should be incremental come
+    first, then full backups, then boot tests. Within each of these groups, the VM whose last
+    attempt is oldest comes first, and among equals the VM with the smallest disks.
     """
     if not (kinds := due(spec, vm.name, history, now)):
         return None
@@ -185,7 +190,8 @@ def kept(rules: Policy, manifests: Sequence[Manifest]) -> set[str]:
 class _Cycle:
     """Repeating intervals of ``length``, shifted by ``offset``, that each need one run.
 
-    A run also counts for the next interval if that begins within ``spares`` after it.
+    ``spares`` is a grace period. If the next interval begins within that period after a run, the
+    run counts for the next interval too.
     """
 
     rules: Policy
@@ -201,7 +207,10 @@ class _Cycle:
 
 
 def _cycle(spec: ClusterSpec, vm: str, kind: str) -> _Cycle:
-    """Return the cycle of the full backups of ``vm``, or that of its proofs, a night later."""
+    """Return the cycle of the full backups or of the boot tests of ``vm``, depending on ``kind``.
+
+    The cycle of the boot tests is shifted by one extra night.
+    """
     rules = policy(spec, vm)
     length = rules.full_every if kind == BACKUP else rules.prove_every
     step = max(rules.every, _DAY) if kind == BACKUP else _DAY
@@ -213,8 +222,9 @@ def _cycle(spec: ClusterSpec, vm: str, kind: str) -> _Cycle:
 def _position(spec: ClusterSpec, vm: str) -> float:
     """Return a position from 0 to 1 for ``vm`` that spreads the VMs over the nights by disk size.
 
-    The VMs are laid end to end, the largest first, and the position is the middle of ``vm``. Unlike
-    a best fit, this moves few VMs to another night when one is added or grows.
+    The VMs' disk sizes are laid end to end on a line, the largest first. The position is the middle
+    of this VM's section. Compared with best-fit packing, few VMs change their night when a VM is
+    added or grows.
     """
     common = spec.vm_backups
     sizes = {
@@ -239,5 +249,5 @@ def _interval_index(rules: Policy, length: timedelta, time: float, later: timede
 
 
 def _local(rules: Policy, time: float) -> datetime:
-    """Return the local time on a clock whose days begin at ``hour``."""
+    """Return ``time`` as a local time, shifted back so that ``rules.hour`` becomes midnight."""
     return datetime.fromtimestamp(min(max(0.0, time), _LAST_TIME)) - timedelta(hours=rules.hour)

@@ -1,4 +1,6 @@
-"""Validation rules for unsatisfiable colocations, which Pacemaker breaks or stops resources for.
+"""Validation rules that refuse colocation constraints which cannot all be satisfied.
+
+Pacemaker would ignore some of these constraints, or stop resources.
 
 A colocation of INFINITY means that one resource runs only on nodes where the other runs. Groups do
 the same: each member runs with the one before it. All rules here follow from that.
@@ -142,7 +144,11 @@ def _together(objects: Objects) -> Together:
 
 
 def _pairs(constraint: Constraint) -> Iterator[tuple[str, str, int | None]]:
-    """Yield follower, leader and score; for several sets, only the pairs within each set."""
+    """Yield (follower, leader, score) for each two resources that ``constraint`` colocates.
+
+    The follower is placed relative to the leader. For resource sets, only neighbours within a set
+    are yielded, and not the colocations between one set and the next.
+    """
     points = score(constraint.score)
     if constraint.rsc and constraint.with_rsc and not constraint.sets:
         yield constraint.rsc, constraint.with_rsc, points
@@ -163,7 +169,8 @@ def _pairs(constraint: Constraint) -> Iterator[tuple[str, str, int | None]]:
 def _ends(objects: Objects) -> tuple[dict[str, str], dict[str, str]]:
     """Return the first and the last primitive of each group and clone.
 
-    A group follows another resource by its first member, and is followed by its last member.
+    If a group is colocated with another resource, the constraint acts on the group's first member.
+    If another resource is colocated with the group, it acts on the group's last member.
     """
     first: dict[str, str] = {}
     last: dict[str, str] = {}

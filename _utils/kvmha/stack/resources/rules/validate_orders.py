@@ -140,7 +140,10 @@ def _end(name: str, holders: set[str], action: str = "start") -> Step:
 
 
 def _describe_circle(orders: _Orders, circle: list[Step]) -> tuple[list[str], str]:
-    """Describe each edge of a cycle except those between sets; also return a pillar key."""
+    """Return a phrase for each ordering in a cycle, and the pillar key to report the cycle at.
+
+    The graph's helper nodes between resource sets are left out of the phrases.
+    """
     start = next(index for index, step in enumerate(circle) if step[1] != "set")
     circle = [*circle[start:], *circle[:start]]
     sentences: list[str] = []

@@ -1,8 +1,8 @@
-"""Temporary location constraints with which a job stops a resource or moves it to a node.
+"""Adds and removes the temporary location constraints with which kvmha stops or moves resources.
 
-They expire, so the cluster recovers by itself if the job or its node dies half-way. A *target* (a
-constraint towards a node) is also removed at the next change after its VM has arrived, or when the
-VM starts elsewhere.
+The constraints expire, so the cluster recovers by itself if the job that set them, or its node,
+dies half-way. A constraint that moves a VM to a node is also removed at the next CIB change after
+the VM has arrived, or when the VM starts elsewhere.
 """
 
 from __future__ import annotations
@@ -53,14 +53,18 @@ def let_move(root: Any, resources: Collection[str]) -> None:
 def send(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
     """Make each resource prefer its node in ``targets``, up to the Unix time ``until``.
 
-    Also clears the pins of failed migrations. If the target node fails, the resource stays put.
+    A failed migration pins a VM to its host; this function clears such pins. If the preferred node
+    fails, the resource stays where it is.
     """
     history.unpin(root, targets)
     hold(root, targets, until, score)
 
 
 def hold(root: Any, targets: Mapping[str, str], until: float, score: str = _STRONG) -> None:
-    """Make each resource prefer its node in ``targets``, but keep the pins of failed migrations."""
+    """Make each resource prefer its node in ``targets``, up to the Unix time ``until``.
+
+    Unlike with ``send``, a VM that is pinned to its host after a failed migration stays pinned.
+    """
     for resource, node in targets.items():
         _put(root, _START, resource, score, until, operation="eq", value=node)
 
@@ -81,7 +85,11 @@ def leftovers(root: Any, resource: str) -> list[Any]:
 
 
 def forget(root: Any, moving: Collection[str] = ()) -> None:
-    """Delete the move constraints of all jobs, except for resources ``moving`` or kept stopped."""
+    """Delete the constraints that make resources prefer a node, whichever job has added them.
+
+    The resources listed in ``moving`` keep theirs. A resource that has a ban from ``keep_stopped``
+    keeps its constraint from ``send`` or ``hold``.
+    """
     ids = {item.get("id") for item in root.iter("rsc_location")}
     needed = {_START + name.removeprefix(_STOP) for name in ids if name.startswith(_STOP)}
     needed |= {prefix + resource for prefix in TARGETS for resource in moving}
@@ -108,7 +116,10 @@ def drop_reached(root: Any, base: Any, places: Mapping[str, tuple[str, ...]]) ->
 
 
 def seconds(root: Any, resources: Collection[str]) -> float:
-    """Return the sum of all operation timeouts of ``resources``, at least 60: the time to move."""
+    """Return the seconds that moving ``resources`` may take.
+
+    This is the sum of all their operation timeouts, and at least 60.
+    """
     primitives = root.iterfind("configuration/resources//primitive")
     chosen = (item for item in primitives if item.get("id") in resources)
     timeouts = (text for item in chosen for text in item.xpath("operations/op/@timeout"))

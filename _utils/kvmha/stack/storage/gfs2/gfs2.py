@@ -1,4 +1,4 @@
-"""GFS2 on the shared disks."""
+"""Creates GFS2 filesystems on the shared disks, adds journals, and reports their status."""
 
 from __future__ import annotations
 

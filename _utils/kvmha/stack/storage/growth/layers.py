@@ -1,6 +1,7 @@
-"""The sizes of this host's filesystems and physical volumes, and of their devices. Only reads.
+"""Measures this host's filesystems and physical volumes, and their devices. Only reads.
 
-With ``foreseen``, a device has the size that the earlier steps of a deployment will give it.
+If a function is called with ``foreseen=True``, it reports each device with the size that the
+earlier steps of a deployment will give it, instead of its current size.
 """
 
 from __future__ import annotations

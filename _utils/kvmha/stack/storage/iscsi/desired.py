@@ -53,9 +53,9 @@ class Path:
 class Session:
     """An iSCSI session in the kernel, logged in or not, and the kinds of disks on it.
 
-    ``timeout`` is the sysfs file of its replacement timeout, and ``seconds`` the current value.
-    ``retries`` has the value of each disk's file ``max_retries``. ``data`` are the pillar's data
-    disks that use this session without multipath.
+    ``timeout`` is the sysfs file of the session's replacement timeout, and ``seconds`` is that
+    file's current value. ``retries`` has the value of each disk's file ``max_retries``. ``data``
+    lists the pillar's data disks that use this session without multipath.
     """
 
     timeout: str
@@ -115,10 +115,11 @@ def replacement(target: IscsiTarget, session: Session | None) -> str:
 
 
 def rules(spec: ClusterSpec) -> str:
-    """Return the udev rules that let the disks of single portals retry without a limit.
+    """Return udev rules that allow unlimited retries on the disks of targets with only one portal.
 
-    An array answers the first request after its return with a unit attention. The kernel then
-    fails a request that is older than its retries allow, 180 s (``scsi_cmd_runtime_exceeced``).
+    After an outage, a storage array answers the first request with a SCSI unit attention. Without
+    the rules, the kernel then fails that request if it is older than its retries allow, which is
+    180 s (``scsi_cmd_runtime_exceeced``).
     """
     single = [target.iqn for target in spec.storage.iscsi.targets if len(target.portals) == 1]
     lines = "".join(_RULE.format(iqn=re.sub(r"[^\w.:-]", "?", iqn)) for iqn in single)
@@ -243,7 +244,8 @@ def plan_out(
 ) -> Plan:
     """Plan to log out of the target ``iqn`` and delete its records, optionally only on ``portals``.
 
-    ``users`` lists, for each path, the users of disks that would vanish. Raises Refused for those.
+    ``users`` lists, for each path, the users of the disks that would vanish with it. Raises Refused
+    if a path to log out of has any such user.
     """
     chosen = portals_of(portals)
     known = {*observed.records, *observed.sessions}

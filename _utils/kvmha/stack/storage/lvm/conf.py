@@ -1,4 +1,4 @@
-"""A node's lvm.conf, and the disks that its filter must not hide. Runs no program."""
+"""Edits a node's lvm.conf, and checks that LVM's filter hides no needed disk. Runs no program."""
 
 from __future__ import annotations
 

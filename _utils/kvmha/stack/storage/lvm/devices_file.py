@@ -1,4 +1,7 @@
-"""LVM's devices file, as on RHEL 9: a node sees a shared volume group only on the listed disks."""
+"""Adds the disks of the pillar's volume groups to LVM's devices file.
+
+Where LVM uses that file, as on RHEL 9, a node sees a volume group only on the listed disks.
+"""
 
 from __future__ import annotations
 

@@ -113,7 +113,8 @@ def resize_physical_volume(runner: Runner, spec: ClusterSpec, name: str, device:
 def plan_volume(runner: Runner, spec: ClusterSpec, name: str, *, foreseen: bool = True) -> Plan:
     """Plan to create the logical volume ``vg/lv``, or to extend it to the pillar's size.
 
-    ``foreseen`` includes the free space from enlarged disks, which a deployment adds first.
+    A deployment first extends the volume group onto any disks that were enlarged. If ``foreseen``
+    is True, the plan already counts that space as free.
     """
     desired = volume(spec, name)
     group = _group_of(runner, foresee(runner), desired, foreseen=foreseen)
@@ -126,7 +127,10 @@ def plan_volume(runner: Runner, spec: ClusterSpec, name: str, *, foreseen: bool 
 
 
 def _has_existed(runner: Runner, spec: ClusterSpec, desired: LogicalVolume) -> bool:
-    """Return True if the volume has a resource, or a VM has a record of writing it."""
+    """Return True if there is evidence that the volume ``desired`` has existed before.
+
+    The evidence is its Pacemaker resource, or a record in a VM's folder that it was written to.
+    """
     root = cib.parse(pacemaker.query(runner) or cib.EMPTY)
     if root.xpath("configuration/resources//primitive[@id=$id]", id=identity(desired)):
         return True
@@ -324,7 +328,11 @@ def _volume_status(
 def _group_of(
     runner: Runner, report: Report, desired: LogicalVolume, *, foreseen: bool
 ) -> format_report.Group | None:
-    """Return the group of a volume; its disks are measured only if it lacks room."""
+    """Return the volume group of the volume ``desired``, or None if the group does not exist.
+
+    If ``foreseen`` is True and the group lacks room for the volume, the group's disks are measured.
+    Any space by which they were enlarged then counts as free.
+    """
     group = report.group(desired.group.name)
     if group is None or not foreseen:
         return group
@@ -349,7 +357,11 @@ def _disks(
     report: Report,
     taken: Mapping[str, blockdev.Held] | None = None,
 ) -> dict[str, lvm_desired.ObservedDisk]:
-    """Inspect the disks of the group ``desired``; those in ``taken`` by their kernel names."""
+    """Inspect the disks of the volume group ``desired``.
+
+    ``taken`` has the disks that the caller holds open exclusively. These are inspected through
+    their kernel device names instead of the pillar's paths.
+    """
     owners = {os.path.realpath(name): (name, "") for name in report.idle}
     for vg in report.groups:
         owners.update({os.path.realpath(name): (name, vg.name) for name in vg.devices})

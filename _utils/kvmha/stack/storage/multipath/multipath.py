@@ -1,4 +1,4 @@
-"""multipath on this node: its configuration, its daemon, its maps."""
+"""Configures multipath and its daemon on this node, and reports the multipath maps."""
 
 from __future__ import annotations
 
@@ -38,9 +38,12 @@ _COMPLAINT = re.compile(r"multipath\.conf.*line \d+.*", re.IGNORECASE)
 def plan(runner: Runner, spec: ClusterSpec) -> Plan:
     """Plan the changes to multipath's configuration, WWID list, service and initrd on this node.
 
-    Without ``storage.multipath``, only the host's existing maps of the cluster's disks count.
-    Raises KvmhaError for an alias that the blacklist hides, unless an exception can be added, and
-    Refused if a map in use would be renamed, or another file keeps a data disk from queueing.
+    If the pillar has no ``storage.multipath``, the plan covers only the maps that the host already
+    has for the cluster's disks.
+
+    Raises KvmhaError if the blacklist hides a disk that has an alias, and no blacklist exception
+    can be added. Raises Refused if a map in use would be renamed, or if a file in conf.d keeps a
+    data disk from queueing I/O while it has no path.
     """
     is_used, maps = spec.storage.multipath.used, _maps_below(spec)
     if not (is_used or any(maps.values())):
@@ -84,7 +87,10 @@ def _maps_below(spec: ClusterSpec) -> dict[str, list[str]]:
 
 
 def _unknown_wwids(spec: ClusterSpec, text: str) -> list[Change]:
-    """Plan the missing entries of multipath's wwids file, which gives a single path its map."""
+    """Plan to add the missing disks to multipath's wwids file.
+
+    A disk that is listed there gets a multipath map even if it has only one path.
+    """
     path = multipath_format.Conf(text).defaults().get("wwids_file", _WWIDS)
     known = (files.read(Path(path).resolve()) or "").splitlines()
     return [

@@ -80,8 +80,9 @@ class Boot:
     def socket(self, target: str) -> Path:
         """Return the path of the NBD socket for the disk ``target``.
 
-        It is named like a PID file: virt-aa-helper has no rule for an NBD socket, but allows each
-        domain to use files of this name.
+        The socket is named like the domain's PID file so that AppArmor lets QEMU use it.
+        virt-aa-helper creates no rule for an NBD socket, but each domain may use files of that
+        name.
         """
         return self._sockets / target / f"{self.name}.pid"
 

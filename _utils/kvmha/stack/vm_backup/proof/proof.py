@@ -1,6 +1,7 @@
-"""The proof of a backup: a boot test in isolation, and a verification of its checksums.
+"""Proves that a backup works, by booting it in isolation and verifying its checksums.
 
-Only a fault in the backup fails a proof. Any other error means that it was not tried. See ADR 54.
+Only a fault in the backup counts as a failed proof. After any other error, the proof counts as not
+attempted. See ADR 54.
 """
 
 from __future__ import annotations
@@ -86,7 +87,8 @@ def _record(here: NodeContext, vm: Vm, task: Task, error: KvmhaError | None) -> 
 def _prove(here: NodeContext, task: Task, vm: Vm, backup: Backup) -> None:
     """Boot the backup, then verify its checksums.
 
-    The boot comes first: it takes minutes, and it is the part that may be impossible.
+    The boot comes first because it takes only minutes, and because it may turn out to be impossible
+    on this node. In that case no time has been spent on the checksums.
     """
     task.write(replace(task.record, subject=backup.name))
     failure = _boot(here, task, vm, _prepare_boot(here, vm, backup))
@@ -144,7 +146,10 @@ def _prepare_boot(here: NodeContext, vm: Vm, backup: Backup) -> Boot:
 
 
 def _require_memory(here: NodeContext, vm: Vm, boot: Boot, reserve: int) -> None:
-    """Raise Refused unless ``reserve`` is left when all guests here use all their memory."""
+    """Raise Refused unless this host has memory for the test boot, plus ``reserve`` bytes.
+
+    The guests that already run here are assumed to grow to their full memory size.
+    """
     sizes = {other.name: other.memory for other in here.cluster.vms}
     used = {name: _resident(process) for name, process in guest_processes()}
     own = size_of(boot.root.find("memory")) or 0

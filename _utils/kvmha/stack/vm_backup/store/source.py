@@ -104,9 +104,11 @@ def find(
 
 
 def holding(own: Path, vm: str, names: Sequence[str]) -> Path:
-    """Return the folder with the backups ``names``: ``own``, or that of an earlier VM named ``vm``.
+    """Return the folder that contains the backups listed in ``names``.
 
-    The two differ only for a renamed VM. Call this in a child process, since the NAS may hang.
+    This is normally the VM's own backup folder, ``own``. A renamed VM keeps the folder of its first
+    name, so the folder named ``vm`` may belong to an earlier VM. That folder is returned if it has
+    one of the backups that ``own`` lacks. Call this in a child process, since the NAS may hang.
     """
     other = own.with_name(vm)
     if other != own and {*names} & ({*store.names(other)} - {*store.names(own)}):
@@ -119,9 +121,9 @@ def check(
 ) -> Backup:
     """Validate and return the first backup of ``chain``; raise Damaged if it is not restorable.
 
-    Only its own files are checked, and not the disks' checksums. ``path`` is the folder of an
-    unfinished backup. Without ``firmware``, the UEFI and TPM files are skipped. Call this in a
-    child process, since the NAS may hang.
+    The files of its parent backups are not checked, and neither are the disks' checksums. For an
+    unfinished backup, pass its folder as ``path``. If ``firmware`` is False, the UEFI and TPM files
+    are skipped. Call this in a child process, since the NAS may hang.
     """
     own = _Folder(path or folder / chain[0].name, chain[0])
     lengths, text = own.check_disks(), own.read(_XML, limits.DOMAIN.most).decode(errors="replace")
@@ -200,7 +202,8 @@ def _choose(
 def _refuse_namesakes(vm: str, own: str, foreign: Mapping[str, str]) -> None:
     """Raise Refused if several VMs named ``vm`` have backups.
 
-    The user must choose: after a disaster, the present VM is a new and empty one.
+    The user must choose the backup. The present VM's backups are no safe default, because after a
+    disaster that VM is a newly created, empty one.
     """
     others = sorted({owner: name for name, owner in foreign.items()}.values(), reverse=True)
     newest = [f"{own} of the present {vm}"] if own else []

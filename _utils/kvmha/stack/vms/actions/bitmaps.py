@@ -54,7 +54,8 @@ class Bitmaps(Libvirt):
     def drop(self, bitmap: str, disk: Element) -> bool:
         """Remove ``bitmap`` from the backing chain of ``disk``; return True if it is gone.
 
-        One disk at a time: libvirt removes none if one of them lacks the bitmap.
+        This handles only one disk, because libvirt, given several disks, removes the bitmap from
+        none of them if one disk lacks it.
         """
         below = [str(path) for path in disk.xpath(".//backingStore/source/@file")]
         self._define(bitmap, [overlays.target_of(disk)])

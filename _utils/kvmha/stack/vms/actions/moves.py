@@ -1,8 +1,9 @@
 """Moves a disk file of a running VM to another filesystem, or converts its format.
 
 After a host failure a VM starts from the file that its stored XML names, so that file must be
-current at every moment. The guest is therefore paused from the pivot to the copy until the XML is
-written. A record in the VM's folder lets the next run choose between the two files.
+current at every moment. The guest is therefore paused while QEMU switches to the new file, and
+stays paused until the XML is written. If the move is interrupted, a record in the VM's folder lets
+the next run choose between the two files.
 """
 
 from __future__ import annotations
@@ -83,7 +84,7 @@ def refuse_unfit(spec: ClusterSpec, vm: Vm, copy: Copy) -> None:
 
 
 def require_room(spec: ClusterSpec) -> None:
-    """Raise Refused unless there is space for the disk copies of all VMs, on whichever node."""
+    """Raise Refused unless there is space for all pending disk copies, wherever their VMs run."""
     try:
         hint = f"free some space, change fewer disks at once, or {GROW}"
         room.require(_needs(spec), "copying the disks", hint)
@@ -107,7 +108,10 @@ def _used(path: str) -> int:
 
 
 def _mount_of(spec: ClusterSpec, path: str) -> str:
-    """Return the mount point of the pillar's filesystem with ``path``; empty if not mounted."""
+    """Return the mount point of the pillar's filesystem that contains ``path``.
+
+    Returns an empty string if there is no such filesystem, or if it is not mounted here.
+    """
     above = [item.mount for item in spec.storage.filesystems if path.startswith(f"{item.mount}/")]
     mount = max(above, key=len, default="")
     return mount if host.type_at(mount) else ""
@@ -235,7 +239,8 @@ def bind_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
 def release_filesystems(runner: Runner, spec: ClusterSpec, vm: Vm) -> None:
     """Delete the constraints between ``vm`` and the filesystems that its disks have left.
 
-    They stay until all disks have moved, or Pacemaker could unmount one under the running guest.
+    Nothing is deleted until all disks of the VM have moved. Otherwise Pacemaker could unmount a
+    filesystem that the running guest still uses.
     """
     left = [item for item in spec.storage.filesystems if item not in spec.filesystems_of_disks(vm)]
     if not any(places.copies(spec, vm)):

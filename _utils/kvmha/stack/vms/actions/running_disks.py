@@ -67,9 +67,10 @@ def _running(blocks: Blocks, spec: ClusterSpec) -> list[tuple[Vm, list[Block]]]:
 
 
 def _blocking_job(spec: ClusterSpec, vm: Vm) -> str:
-    """Describe the long task or unfinished snapshot deletion that blocks the VM's disks, if any.
+    """Describe the long-running job or unfinished snapshot deletion that blocks the VM's disks.
 
-    Only the snapshot command itself continues such a deletion.
+    Returns an empty string if there is none. An unfinished deletion keeps blocking the disks until
+    the user repeats the snapshot command, because nothing else continues it.
     """
     if is_blocking(job := lock.holder(spec.folder_of(vm))):
         return job
@@ -146,7 +147,10 @@ def copy(
     *,
     node: str,
 ) -> Plan:
-    """Move and convert the disks of ``vm``, as one task; return what was done."""
+    """Move and convert the disks of ``vm`` under its lock; return the changes that were made.
+
+    The work is recorded as a single long-running task, which can be cancelled.
+    """
     if (
         homes.wanted(spec, vm) is not vm
         or not any(places.copies(spec, vm))
@@ -186,7 +190,10 @@ def _misplaced(
 
 
 def _too_small(spec: ClusterSpec, vm: Vm, used: Sequence[Block]) -> Iterator[tuple[Disk, Block]]:
-    """Yield the attached disks that must grow. They are matched by path, as targets can shift."""
+    """Yield each pillar disk that must grow, with the running VM's disk that corresponds to it.
+
+    The two are matched by path, because target names such as ``vdb`` can shift.
+    """
     by_path = {overlays.base_of(block.path): block for block in used}
     by_path |= {due.new: block for due, block in _misplaced(spec, vm, used)}
     for disk in vm.disks:

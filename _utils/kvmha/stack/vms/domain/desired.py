@@ -90,9 +90,10 @@ def serial_log(spec: ClusterSpec, vm: Vm) -> str:
 
 
 def _console_log(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the path of the console log: in the VM's folder only if other nodes read it.
+    """Return the path of the log of the guest's serial console.
 
-    Otherwise it is local, because SELinux keeps virtlogd out of the VM's folder.
+    The log is in the VM's folder only with ``heartbeat: serial``, since other nodes must then read
+    it. Otherwise it is on the local disk, because SELinux keeps virtlogd out of the VM's folder.
     """
     is_read = vm.heartbeat == "serial"
     return serial_log(spec, vm) if is_read else f"{QEMU_LOGS}/{vm.name}-serial.log"
@@ -151,8 +152,9 @@ def complete(
 ) -> domain.Element:
     """Return the complete domain XML of ``vm``: the pillar merged into the XML ``stored``.
 
-    ``offers``, the hardware that the hosts support, is needed to choose a CPU model or machine
-    type. Without it, as in a preview, the XML only describes that choice.
+    ``offers`` has the virtual hardware that each host supports, and is needed to choose a CPU model
+    or machine type. If it is None, as in a preview, the XML has a description of the pending choice
+    in place of the chosen value.
     """
     named = identified(spec, vm, stored)
     root = _shorthand(spec, named, stored)
@@ -213,8 +215,8 @@ def _add_defaults(root: domain.Element, vm: Vm, arch: str) -> None:
 def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
     """Return the changes needed for ``vm``.
 
-    A disk that the XML already names but that is gone counts as data loss: something else must be
-    wrong.
+    If the stored XML names a disk that no longer exists, creating that disk again is classed as
+    data loss. A disk does not vanish in normal operation, so this points to another fault.
     """
     changes: list[Change] = []
     notes: list[str] = []
@@ -304,9 +306,11 @@ def _xml_changes(spec: ClusterSpec, vm: Vm, observed: Observed, advice: list[str
 
 
 def _record_changes(vm: Vm, old: domain.Element, new: domain.Element) -> list[Change]:
-    """Return the update of the list of values that kvmha owns, if the XML has no other change.
+    """Return the change to the XML's metadata that lists the values which kvmha manages.
 
-    Without it, a value that existed before the pillar set it would not be removed with its key.
+    This is for an XML that has no other change. A value must be listed even if the XML had it
+    before the pillar set it. Otherwise the value would stay in the XML when its pillar key is
+    removed.
     """
     was, now = merge.owned(old), merge.owned(new)
     if was == now:

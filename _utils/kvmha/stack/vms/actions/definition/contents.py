@@ -24,8 +24,9 @@ class Minion:
 
     ``name`` is the minion's id. ``fetch`` returns the local path of an image that the pillar names.
     ``read_text`` returns a text that the pillar contains or refers to. ``on_progress`` receives
-    progress lines, and ``percents`` returns the percentage callback for a task. The ``deferred``
-    VMs are installed at the end of the deployment.
+    progress lines. ``percents`` takes a label, such as a disk's name, and returns a callback that
+    reports percentages under that label. ``deferred`` lists the VMs whose installation is postponed
+    to the end of the deployment.
     """
 
     name: str

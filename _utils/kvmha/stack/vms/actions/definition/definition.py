@@ -108,9 +108,10 @@ def not_done(cluster: ClusterSpec, vm: Vm, *, runs: bool) -> list[str]:
 
 
 def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused if the XML of ``vm`` is missing and a new one would lose sight of its data.
+    """Raise Refused if the XML of ``vm`` is missing and a new XML would not use the VM's data.
 
-    The VM would get empty or outdated disks. Also refuses a VM that has an XML in two folders.
+    With such a new XML, the VM would get empty or outdated disks. Also raises Refused if an
+    interrupted move has left the VM with an XML in each of two folders.
     """
     if Path(xml_path(cluster, vm)).exists():
         _refuse_two_folders(cluster, vm)
@@ -133,7 +134,8 @@ def _refuse_lost_xml(cluster: ClusterSpec, vm: Vm) -> None:
 def _refuse_two_folders(cluster: ClusterSpec, vm: Vm) -> None:
     """Raise Refused if an interrupted move has left ``vm`` in two folders.
 
-    Only its Pacemaker resource shows which is current. If that names the VM's folder, it passes.
+    Only the VM's Pacemaker resource shows which folder is current. Nothing is raised if that
+    resource points to the folder in which the VM is expected.
     """
     home = cluster.folder_of(vm)
     record = folders.begun(home) if Path(home, folders.RECORD).exists() else None
@@ -184,7 +186,8 @@ def _locked(
 ) -> AbstractContextManager[tasks.Task | None]:
     """Return the lock on ``vm``, as a context manager.
 
-    An unattended installation holds it as a long-running task, which other jobs do not wait for.
+    If ``todo`` includes an unattended installation, the lock is marked as long-running. Other
+    commands then do not wait for its release.
     """
     if not any(change.at.key == desired_disks.INSTALL for change in todo.changes):
         return vm_disks.alone(cluster, vm)

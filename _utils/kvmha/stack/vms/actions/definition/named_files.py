@@ -58,7 +58,11 @@ def _created(spec: ClusterSpec, placed: Vm) -> Iterator[str]:
 
 
 def _filled_later(spec: ClusterSpec) -> Iterator[str]:
-    """Yield the directories where files may still appear, by a login, LV activation or mount."""
+    """Yield the directories in which a missing file may still appear during a deployment.
+
+    These are ``/dev``, where an iSCSI login or the activation of a logical volume adds devices, and
+    the configured mount points on which nothing is mounted yet.
+    """
     yield "/dev"
     mounts = [it.mount for it in spec.storage.filesystems]
     mounts += [it.target for it in spec.libvirt.pools if it.type != "dir"]

@@ -31,8 +31,8 @@ _TIMEOUT = 120.0  # seconds; libvirt starts QEMU to probe it at the first query
 def ask(runner: Runner, spec: ClusterSpec) -> Offer:
     """Query libvirt for the virtual hardware that this host supports.
 
-    A hypervisor that the host lacks is left out, and so are SELinux labels that VMs do not get.
-    Raises KvmhaError if libvirt does not respond.
+    A hypervisor (kvm or qemu) that the host lacks is left out. SELinux labels are included only if
+    SELinux confines the VMs. Raises KvmhaError if libvirt does not respond.
     """
     virsh = partial(Libvirt(runner, SYSTEM).run, timeout=_TIMEOUT)
     capabilities, by_hypervisor = virsh("capabilities"), {}

@@ -51,7 +51,8 @@ def before_packages(new: Element, old: Element | None) -> Element:
 def for_any_qemu(root: Element) -> Element:
     """Return a copy of the XML without emulator path, machine version and specific NIC models.
 
-    It is for the check on a host that the VM avoids, whose QEMU may be older.
+    The copy is used to validate the XML on a host where the VM must not run. That host's QEMU may
+    be too old for the original.
     """
     root = copy.deepcopy(root)
     for emulator in root.findall("devices/emulator"):
@@ -66,7 +67,8 @@ def for_any_qemu(root: Element) -> Element:
 def check_usb_ids(new: Element, old: Element | None) -> list[str]:
     """Raise Refused for a new hex USB ID without ``0x``; return notes on new decimal IDs.
 
-    A decimal number can be right, because YAML makes one of an unquoted ``0x0781``.
+    A decimal ID is not refused because it can be right: YAML converts an unquoted ``0x0781`` to the
+    decimal number 1921.
     """
     name, known, notes = new.findtext("name"), () if old is None else old.xpath(_USB_IDS), []
     for text in (it for it in new.xpath(_USB_IDS) if it not in known):

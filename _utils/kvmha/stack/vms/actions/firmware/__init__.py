@@ -1,1 +1,1 @@
-"""The UEFI variables and the TPM state of a VM, kept in its folder: ADR 43."""
+"""Keeps the UEFI variables and the TPM state of each VM in the VM's folder. See ADR 43."""

@@ -77,7 +77,8 @@ def wanted(spec: ClusterSpec, vm: Vm, root: Element) -> Wanted:
 def plan(spec: ClusterSpec, vm: Vm, state: Wanted, here: Observed) -> Plan:
     """Plan to move this host's UEFI and TPM state into the folder of ``vm``.
 
-    The impact lines name the limits that apply until the VM's next start.
+    The plan's impact describes the restrictions until the VM's next start, such as that it cannot
+    migrate live.
     """
     folder, address = spec.folder_of(vm), f"domain:{vm.name}"
     changes, impact = [], []

@@ -114,7 +114,8 @@ def _plans(spec: ClusterSpec) -> Iterator[tuple[Vm, desired.Wanted, Plan]]:
 def _is_refused(spec: ClusterSpec, vm: Vm) -> bool:
     """Return True if the new ``vm`` will be refused, because it conflicts with an existing VM.
 
-    It must get no TPM link: with the UUID of another VM, the link would take over that VM's TPM.
+    Such a VM must not get the symlink from libvirt's TPM directory to its own folder. The link is
+    named by UUID, so a VM with the UUID of another VM would take over that VM's TPM.
     """
     try:
         names.require_renamed(spec, vm)
@@ -139,7 +140,8 @@ def _text(spec: ClusterSpec, vm: Vm) -> str | None:
 def _observe(folder: str, name: str, state: desired.Wanted, *, has_xml: bool) -> desired.Observed:
     """Return the UEFI and TPM state that this host has for the VM ``name``.
 
-    Without the VM's XML nothing can be moved from here; the VM's start moves what is left.
+    If ``has_xml`` is False, no local state is reported, because it cannot be moved without the VM's
+    XML. The resource agent moves any remaining state when the VM starts.
     """
     running = files.read(f"/run/libvirt/qemu/{name}.xml") or ""
     store = Path(STORES, state.store)

@@ -172,9 +172,10 @@ def _media(
     fetch: Callable[[str], str],
     read_text: Callable[[str], str],
 ) -> Iterator[tuple[Vm, dict[str, str]]]:
-    """Provide the installer's boot files; yield ``vm`` with its full kernel cmdline, and the paths.
+    """Provide the installer's boot files for the duration of a ``with`` block.
 
-    The files are in the VM's folder, where QEMU may read them, and are deleted afterwards.
+    Yields a copy of ``vm`` with the installer's full kernel command line, and the paths of the
+    files. The files are in the VM's folder, where QEMU may read them, and are deleted afterwards.
     """
     folder, installer = Path(spec.folder_of(vm)), vm.install
     paths: dict[str, str] = {}

@@ -1,1 +1,1 @@
-"""Disk leases, and their move to another filesystem. See ADR 83."""
+"""Restores virtlockd's disk leases, and moves them to another filesystem. See ADR 83."""

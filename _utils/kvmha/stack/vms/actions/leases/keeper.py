@@ -59,8 +59,9 @@ def release_all(owner: bytes, sources: list[str]) -> None:
 def _missing(guests: list[Guest], folder: str) -> list[tuple[Guest, Path, int]]:
     """Return guest, lease path and virtlockd flags for each lease that a running guest lacks.
 
-    A paused guest has no leases. With the flag CREATE, a release deletes the file, so it is never
-    set where the lease is the disk itself.
+    Paused guests are skipped, because they hold no leases. The flag CREATE makes virtlockd delete
+    the lease file on release. That flag is therefore never set if the lease file is the disk
+    itself.
     """
     open_files = virtlockd.open_files()
     keys, missing = {path.name for path in open_files}, []

@@ -1,8 +1,11 @@
-"""The lockspace directories on the shared filesystems. During a move, old ones link to the new.
+"""Creates virtlockd's lockspace directories, and links an old one to the new one during a move.
 
-virtlockd opens a lease by its path, follows links, and deletes that path when it releases it.
-A move relies on that. At other times the folder is append-only: a guest that pauses on an error
-releases its leases, and a deletion that the array refuses would abort the filesystem's journal.
+virtlockd opens a lease by its path, and follows symlinks. When it releases the lease, it deletes
+that path. Moving the lockspace to another filesystem relies on both.
+
+Except during a move, the directory is append-only, which prevents those deletions. The reason is
+that a guest which pauses on an I/O error releases its leases. If the storage array refused the
+write for such a deletion, the filesystem's journal would abort.
 """
 
 from __future__ import annotations
@@ -33,7 +36,8 @@ def make(folder: Path) -> None:
 def forward(old: Path, new: Path) -> None:
     """Replace ``old`` with a symlink to ``new``, and link each held lease into ``new``.
 
-    That takes two renames. If this host dies between them, the next start of a VM does the second.
+    Replacing the directory takes two renames. If this host dies between them, the next start of a
+    VM does the second rename.
     """
     files.set_append_only(new, False)
     if old.is_dir():

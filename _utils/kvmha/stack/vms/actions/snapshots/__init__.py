@@ -1,1 +1,1 @@
-"""Snapshots of a VM: overlays on its disk files, and a catalogue in its folder. See ADR 52."""
+"""Manages VM snapshots as overlays on the disk files, listed in the VM's folder. See ADR 52."""

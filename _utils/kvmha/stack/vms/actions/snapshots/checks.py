@@ -112,9 +112,10 @@ def before_revert(machine: Machine, name: str) -> tuple[Element, list[tuple[Elem
 
 
 def present_place(machine: Machine, name: str, base: str, current: Collection[str]) -> str:
-    """Return the path among ``current`` of the disk that was at ``base`` in snapshot ``name``.
+    """Return the present path of the disk that had the path ``base`` in the snapshot ``name``.
 
-    A disk with snapshots can move to another filesystem, but keeps its file name.
+    ``current`` lists the present paths of the VM's disks. A disk with snapshots can move to another
+    filesystem, but keeps its file name. Raises Refused if no path matches.
     """
     moved = (path for path in current if Path(path).name == Path(base).name)
     if place := base if base in current else next(moved, ""):

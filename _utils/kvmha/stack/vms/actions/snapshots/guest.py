@@ -110,7 +110,10 @@ class Guest(Libvirt):
         return root is not None and bool(root.xpath(ready, dev=target))
 
     def pivot(self, target: str) -> None:
-        """Pause the guest and pivot to the backing file, which equals the top until ``resume``."""
+        """Pause the guest, and switch the disk ``target`` from its top overlay to the backing file.
+
+        Both files have the same content until ``resume`` is called.
+        """
         stalls.begin(self.name)
         stalls.hold(self.name)
         self._run_all(["suspend", self.name], ["blockjob", self.name, target, "--pivot"])

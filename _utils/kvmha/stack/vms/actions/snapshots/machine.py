@@ -1,4 +1,4 @@
-"""Access to one VM for the snapshot commands: its XML, its snapshot catalogue and its state."""
+"""Gives the snapshot commands access to one VM: its XML, its list of snapshots and its state."""
 
 from __future__ import annotations
 
@@ -33,7 +33,8 @@ _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"
 class Machine:
     """One VM as the snapshot commands access it: its files, its XML and its running guest.
 
-    Merging overlays requires a ``task``, because it can take hours.
+    ``task`` tracks a long-running job, and lets the user cancel it. It must be set for merging
+    overlays, which can take hours.
     """
 
     runner: Runner
@@ -65,7 +66,8 @@ class Machine:
     def draft(self, root: Element) -> None:
         """Write the XML to a draft file, which ``store`` then only has to rename.
 
-        So a full filesystem cannot keep the guest paused.
+        Call this before pausing the guest. If the filesystem is full, the write then fails while
+        the guest still runs.
         """
         if files.read(self._draft) != (text := domain_format.render(root)):
             files.write(self._draft, text, mode=0o600)

@@ -1,9 +1,9 @@
 """Creates, deletes and reverts to snapshots. The caller holds the VM's lock. See ADR 52.
 
 After a host failure a VM starts from the XML in its folder, so at every moment that XML must name
-files that contain all writes. Each command first records itself in the catalogue. ``finish`` then
-completes or undoes it, depending on the state of the XML, the files and the running domain. Each
-command returns notes for the user.
+files that contain all writes. Each command first records that it has begun in the catalogue, the
+file that lists the VM's snapshots. ``finish`` then completes or undoes the command, depending on
+the state of the XML, the files and the running domain. Each command returns notes for the user.
 """
 
 from __future__ import annotations
@@ -111,11 +111,11 @@ def unfinished(cluster: ClusterSpec, vm: Vm) -> Plan:
 
 
 def finish(machine: Machine, *, starts: bool = False) -> list[str]:
-    """Complete or undo the snapshot command that the catalogue records as begun, if any.
+    """Complete or undo the VM's unfinished snapshot command, if there is one.
 
-    A deletion is always completed, which requires a task. A creation or a revert is completed if it
-    has written the XML, and undone otherwise. With ``starts``, a revert that has yet to start the
-    VM stays recorded as begun.
+    A deletion is always completed, which requires ``machine.task`` to be set. A creation or a
+    revert is completed if it has written the XML, and undone otherwise. If ``starts`` is True, a
+    revert that has yet to start the VM stays recorded as unfinished.
     """
     catalogue = machine.catalogue()
     if not (begun := catalogue.begun):
@@ -147,7 +147,11 @@ def finish(machine: Machine, *, starts: bool = False) -> list[str]:
 
 
 def _free_layer(catalogue: Catalogue, root: Element) -> int:
-    """Return an overlay number that has never been used, as backups identify files by path."""
+    """Return an overlay number that this VM has never used.
+
+    The number is part of the file name. Backups identify files by path, so a reused number would
+    make a new overlay look like an old one.
+    """
     paths = (path for base in overlays.disks(root) for path in layers.existing(base))
     return 1 + max([catalogue.highest_layer(), *map(overlays.layer_of, paths)])
 

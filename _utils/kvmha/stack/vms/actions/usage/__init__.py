@@ -1,1 +1,1 @@
-"""The CPU, memory and I/O that running VMs use."""
+"""Measures the CPU, memory and I/O that running VMs use."""

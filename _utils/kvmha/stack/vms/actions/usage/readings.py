@@ -55,7 +55,10 @@ class Readings:
     last: Reading = field(default_factory=Reading)
 
     def after(self, reading: Reading) -> Readings:
-        """Return the pair advanced to ``reading``; unchanged if that is too soon for a rate."""
+        """Return a new pair that consists of the latest reading so far and ``reading``.
+
+        If too little time lies between the two to calculate a rate, this pair is returned instead.
+        """
         if reading.seconds < self.last.seconds + _SHORTEST_PERIOD:
             return self
         return Readings(self.started, self.last, reading)
