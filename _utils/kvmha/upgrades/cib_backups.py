@@ -1,7 +1,8 @@
-"""Configuration backups whose CIB predates kvmha's agents, retries, or live migration by default.
+"""Upgrades the CIB in configuration backups that earlier releases have taken.
 
-Each function copies the missing objects from the ``current`` configuration to the ``saved`` one.
-The IDs and attribute names here are stored in clusters, and therefore never change.
+Such a CIB may predate kvmha's resource agents, its retries of failed VMs, or live migration by
+default. Each function copies the missing objects from the ``current`` configuration to the
+``saved`` one. The IDs and attribute names here are stored in clusters, and therefore never change.
 """
 
 from __future__ import annotations
@@ -68,7 +69,7 @@ def _add_vm_parameters(primitive: Any, model: Any) -> None:
 
 
 def _add_watches(saved: Any, current: Any) -> None:
-    """Add the clones that watch storage and uplinks, and the rules that avoid sick hosts."""
+    """Add the StorageWatch and UplinkWatch clones, and the rules that keep VMs off faulty hosts."""
     rules = "constraints/rsc_location[rule//expression[starts-with(@attribute, 'kvmha-lost-')]]"
     rules += " | constraints/rsc_location[starts-with(@id, 'location-avoid-sick-hosts')]"
     watch = "resources/clone[primitive/@type=$kind]"
@@ -84,7 +85,7 @@ def _add_watches(saved: Any, current: Any) -> None:
 
 
 def _add_retries(saved: Any, current: Any) -> None:
-    """Add the clone for retries, and the thresholds, to a backup that predates them."""
+    """If ``saved`` lacks the Retry clone, add it and each VM's default ``migration-threshold``."""
     clone = "resources/clone[primitive[@provider='kvmha']/@type='Retry']"
     if saved.xpath(clone):
         return
@@ -100,7 +101,7 @@ def _add_retries(saved: Any, current: Any) -> None:
 
 
 def _add_migration(saved: Any, current: Any) -> None:
-    """Add the settings for live migration: without them, a restore would restart VMs."""
+    """Add the live migration settings to ``saved``, so that restoring it restarts no VM."""
     if saved.xpath(_RULE) or not current.xpath(_RULE):
         return
     known = {None, *saved.xpath("resources//primitive/@id")}

@@ -1,4 +1,7 @@
-"""Events that releases without a history kept as messages, one file for each."""
+"""Assigns IDs to the events of earlier releases, so that they can join the event history.
+
+Those releases had no event history, and stored each event as a message in a file of its own.
+"""
 
 from __future__ import annotations
 

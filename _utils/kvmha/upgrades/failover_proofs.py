@@ -1,6 +1,8 @@
-"""Failover proofs of release 6571236, which identify their cluster by a hash of its pillar.
+"""Rebuilds the input of the pillar hash that release 6571236 stored with a failover test.
 
-That hash includes all defaults, so it must be computed from the keys that the release had.
+A failover proof is the record of a passed test. That release identified the tested cluster by a
+hash of its pillar, including all defaults. So the hash matches only if it is computed from the keys
+that the release had.
 """
 
 from __future__ import annotations
@@ -96,10 +98,11 @@ _KEYS = {
 
 
 def hashed_sections(sections: Mapping[str, Any], configured: Mapping[str, Any]) -> list[Any]:
-    """Return the pillar's ``sections``, which include all defaults, as that release hashed them.
+    """Return the pillar's ``sections`` in the form in which release 6571236 hashed them.
 
-    ``configured`` has the same sections without defaults. A newer key is kept if it is configured,
-    so that no proof of that release matches.
+    ``sections`` includes all defaults, and ``configured`` has the same sections without them. A key
+    that was introduced after that release is dropped, unless the user has set it. It then changes
+    the hash, so that a failover test recorded by that release no longer counts.
     """
     old = {name: _old_keys(value, configured[name], name) for name, value in sections.items()}
     if old["corosync"]["transport"] == "auto":

@@ -1,4 +1,7 @@
-"""VM backups that release 1.0 has taken, and the remains of its interrupted restores."""
+"""Handles the differences in VM backups that release 1.0 has taken.
+
+It also names the folder that an interrupted restore of that release may have left behind.
+"""
 
 from __future__ import annotations
 

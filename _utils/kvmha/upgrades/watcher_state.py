@@ -1,4 +1,7 @@
-"""The watcher's saved state, in which release 1.1 named each problem's source by its module."""
+"""Converts the names of checks in the state that the watcher of release 1.1 has saved.
+
+That release stored each problem with the name of the module that had detected it.
+"""
 
 from __future__ import annotations
 

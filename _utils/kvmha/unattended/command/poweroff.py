@@ -1,4 +1,4 @@
-"""``kvmha poweroff``, and each host's part in it. See ADR 70."""
+"""Starts a power-off for ``kvmha poweroff``, and runs each host's shutdown steps. See ADR 70."""
 
 from __future__ import annotations
 
@@ -105,7 +105,10 @@ class Shutdown:
         return Timetable.of(self.request.began, self.request.deadline)
 
     def _attempt(self, step: Callable[[], object]) -> object:
-        """Run ``step`` with a timeout that keeps the timetable; on failure, log and return None."""
+        """Run ``step`` and return its result; on failure or timeout, log that and return None.
+
+        The timeout is shortened so that the step does not delay the next deadline of the power-off.
+        """
         left = (moment - self.request.now() for moment in vars(self._times).values())
         seconds = min((each for each in left if each > 0), default=0.0)
         results, errors = at_once({"step": step}, min(max(seconds, 1), _PATIENCE))
@@ -114,7 +117,7 @@ class Shutdown:
         return results.get("step")
 
     def _hurry_guests(self) -> None:
-        """Shut down or kill the guests by the timetable, independently of Pacemaker."""
+        """Shut down or kill the guests as their deadlines pass, independently of Pacemaker."""
         latest = poweroff_request.accepted(self.root) or self.request
         if latest != self.request and latest.left() < self.request.left():
             self.request, self._sent = latest, {}
@@ -159,9 +162,10 @@ class Shutdown:
         return True
 
     def _park_nodes(self, status: Mapping[str, Any]) -> bool:
-        """Pass the request to the other nodes, then put them in standby; return True when done.
+        """Pass the power-off request to all online nodes, then put them in standby.
 
-        Without quorum and with no-quorum-policy freeze, maintenance is used instead of standby.
+        Returns True when done. Without quorum and with no-quorum-policy freeze, the nodes are put
+        in maintenance instead, because DLM would block the unmount.
         """
         asked, online = poweroff_request.requests(status), _online(status)
         if not status["dc"] or self.node not in online:
@@ -194,7 +198,10 @@ def _busy(status: Mapping[str, Any]) -> set[str]:
 
 
 def _stopped_by_pacemaker(status: Mapping[str, Any]) -> set[str]:
-    """Return the VMs that a standby shuts down; a failed migration blocks that."""
+    """Return the VMs that Pacemaker itself shuts down when their node goes into standby.
+
+    That excludes unmanaged and blocked VMs, and those with a failed migration.
+    """
     managed = {it["id"] for it in status["resources"] if it["managed"] and not it["blocked"]}
     pinned = {item["resource"] for item in status["failed_migrations"]}
     return {vm_name_of(name) for name in managed - pinned}

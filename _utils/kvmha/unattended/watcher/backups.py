@@ -1,4 +1,7 @@
-"""The lasting problems of the VMs' backups. A thread reads their histories from shared storage."""
+"""Reports ongoing problems with VM backups to the watcher, such as failed or overdue backups.
+
+A separate thread reads each VM's backup history from shared storage.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +53,11 @@ def of_directory(_runner: Runner, root: Path, _status: ClusterState) -> list[Con
 
 
 def of_histories(_runner: Runner, root: Path, status: ClusterState) -> list[Condition] | None:
-    """Return the problems as last read; None while this node cannot know them."""
+    """Return the backup problems that the reader thread last found in the VMs' backup histories.
+
+    Starts that thread if it is not running. Returns None while this node cannot read the histories,
+    for example in standby or without quorum.
+    """
     if not backup_state.scheduled_since(root) or not (settings := outbox.read_settings(root)):
         return []
     look, name = Look.of(0.0, status, ""), f"backups:{root}"
@@ -95,7 +102,11 @@ def _conditions(root: Path, node: str) -> list[Condition] | None:
 def _gathered(
     spec: ClusterSpec, histories: Mapping[str, History], since: float, where: str = ""
 ) -> Iterator[Condition]:
-    """VMs fail and recover one by one, so all are one problem. It is news when they double."""
+    """Yield one problem for each kind of backup failure, listing all VMs that it affects.
+
+    VMs fail and recover one by one, so a problem for each VM would cause many messages. The
+    severity rises each time the number of affected VMs doubles, which causes a new message.
+    """
     texts: dict[str, dict[str, str]] = {}
     for vm in sorted(histories, key=lambda vm: -histories[vm].backups.last.time):
         for problem in of_vm(spec, vm, histories[vm], time.time(), since):

@@ -1,4 +1,4 @@
-"""The watcher's maintenance of this node's event history."""
+"""Synchronises this node's event history with the other hosts and trims it, for the watcher."""
 
 from __future__ import annotations
 
@@ -22,7 +22,11 @@ class Keeper:
         self._seen: object = None
 
     def step(self, asked: float) -> None:
-        """Exchange and trim the history if it grew, or Pacemaker was queried again at ``asked``."""
+        """Exchange the event history with the other hosts, and trim it.
+
+        ``asked`` is the time of the watcher's last query to Pacemaker. Does nothing if neither that
+        time nor the history's size has changed since the last call.
+        """
         seen, before = (asked, self._store.size()), self._seen
         if seen == before or not (settings := outbox.read_settings(self._root)):
             return

@@ -190,7 +190,10 @@ class Watcher:
 
 
 def _name(source: Source) -> str:
-    """Return the name of ``source`` as ``module.function``; it is stored with each open problem."""
+    """Return the name of the check function ``source`` as ``module.function``.
+
+    This name is stored with each unresolved problem that the function has reported.
+    """
     return f"{source.__module__.rpartition('.')[2]}.{source.__name__}"
 
 

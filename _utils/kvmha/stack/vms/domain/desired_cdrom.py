@@ -1,7 +1,8 @@
-"""The CD drive in a domain XML. Its medium is set by the pillar or a command, whichever came last.
+"""Adds the CD drive to a domain XML, and sets the medium in it.
 
-A command that changes the medium records the pillar's medium in the metadata. As long as the pillar
-still names that one, it has not been edited, and a deployment keeps the command's medium.
+The pillar or a user's command sets the medium, whichever came last. A command that changes the
+medium stores the pillar's ``cdrom`` value in the domain's metadata. A deployment keeps the
+command's medium as long as the pillar still has that value.
 """
 
 from __future__ import annotations
@@ -70,7 +71,10 @@ def restore_formats(stored: Element) -> None:
 
 
 def emptied(stored: Element) -> Element:
-    """Return the XML ``stored`` with an empty CD drive, for merging. ``load`` then fills it."""
+    """Return the XML ``stored`` with an empty CD drive, ready to be merged with the desired XML.
+
+    After the merge, ``load`` inserts the medium.
+    """
     if not medium_in(drive_of(stored)) and _replaced_medium(stored) is None:
         return stored
     root = copy.deepcopy(stored)
@@ -81,7 +85,11 @@ def emptied(stored: Element) -> Element:
 
 
 def load(root: Element, vm: Vm, stored: Element | None) -> None:
-    """Insert the pillar's medium into the drive, unless a command has replaced it in ``stored``."""
+    """Insert the pillar's medium into the CD drive of ``root``, or keep a command's choice.
+
+    A medium that a command has inserted or ejected in the XML ``stored`` stays that way, unless the
+    pillar's ``cdrom`` has changed since.
+    """
     if (drive := drive_of(root)) is None:
         return
     if vm.cdrom:
@@ -91,7 +99,10 @@ def load(root: Element, vm: Vm, stored: Element | None) -> None:
 
 
 def override(root: Element, path: str) -> None:
-    """Insert the image ``path``, or eject if it is empty, until the pillar's ``cdrom`` changes."""
+    """Insert the image ``path`` into the CD drive; an empty ``path`` ejects the medium.
+
+    Deployments keep this choice until the pillar's ``cdrom`` changes.
+    """
     drive, of_pillar = drive_of(root), _replaced_medium(root)
     if of_pillar is None:
         of_pillar = medium_in(drive)

@@ -45,8 +45,9 @@ _TARGETS = {
 class Block:
     """The observed state of a volume or device: size, signatures, and kvmha's progress in writing.
 
-    A volume that is not active here has size 0, and nothing else is known of it. ``stamp``
-    identifies the content, to which the user's consent to overwrite it is bound.
+    A volume that is not active on this host has size 0, and nothing else is known of it. ``stamp``
+    identifies the current content. A user's consent to overwrite the disk is valid only for that
+    content.
     """
 
     size: int = 0
@@ -148,9 +149,11 @@ def digest(texts: Mapping[str, str]) -> str:
 
 
 def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
-    """Add the disks and media of ``vm`` to ``devices``.
+    """Add the disks and read-only media of ``vm`` to the XML element ``devices``.
 
-    Disks without a format keep the one in ``stored``, and media their targets.
+    ``stored`` is the VM's existing domain XML, if any. A disk file without a format in the pillar
+    keeps the format that it has there. The cloud-init seed and the driver CD keep their target
+    names.
     """
     kept = [] if stored is None else select(stored, "devices/disk[source/@file]")
     formats = {overlays.target_of(element): overlays.format_of(element) for element in kept}
@@ -176,9 +179,10 @@ def add(devices: Any, spec: ClusterSpec, vm: Vm, stored: Any = None) -> None:
 def _error_policy(vm: Vm, disk: Disk, target: str, stored: Any) -> dict[str, str]:
     """Return the driver attributes that pause the guest on a write error, so no write is lost.
 
-    The resource agent resumes it. Read errors still reach the guest, because a bad sector must not
-    pause it indefinitely. A disk that guests share reports all errors. A policy from the pillar, or
-    one that was set by hand, is kept.
+    The resource agent resumes the paused guest. Errors in reading are still passed to the guest,
+    because a bad sector must not pause it indefinitely. The result is empty for a disk that several
+    guests share, so they see all its errors. It is also empty if the pillar or an administrator has
+    set an error policy.
     """
     entries = _settings(vm, disk)
     if any(disk_sources.is_shared(it) or "error_policy" in it.driver for it in entries):
@@ -251,8 +255,8 @@ def changes(
 ) -> list[Change]:
     """Plan the changes to the volumes, devices and seed of ``vm``, and its installation.
 
-    ``files`` is True if any of its image files exists. Raises Refused for a device with data that
-    the user has not consented to overwrite, and KvmhaError for one that is too small.
+    ``files`` is True if any image file of the VM exists. Raises Refused if a device holds data that
+    the user has not consented to overwrite. Raises KvmhaError if a device is too small.
     """
     refused: list[Objection | None] = []
     planned = []

@@ -17,17 +17,23 @@ _SUSE_ARGUMENTS = ("kexec_reboot=0", "textmode=1")
 
 
 def task_changes(vm: Vm) -> set[str]:
-    """Return the addresses of the changes that the unattended installation of a new VM makes."""
+    """Return the addresses of the two planned changes that create ``vm`` and run its installer.
+
+    An address identifies a change in a plan, for example ``domain:NAME``.
+    """
     return {f"domain:{vm.name}:{INSTALL}", f"domain:{vm.name}"}
 
 
 def install_root(root: domain.Element, vm: Vm, paths: Mapping[str, str]) -> domain.Element:
-    """Turn ``root``, the domain XML of ``vm``, into that of its installer; return it.
+    """Edit the domain XML ``root`` of ``vm`` so that it boots the installer; return ``root``.
 
-    ``paths`` has ``iso``, or ``kernel`` and ``initrd``, and perhaps ``answers``. These replace the
-    VM's own boot settings. The domain ends at the installer's first reboot, because the cluster
-    starts the installed system. It gets only the seed and ``vms[].disks[]``: disks under ``domain``
-    may hold data, which an unattended installer would overwrite without asking.
+    ``paths`` has the key ``iso``, or the keys ``kernel`` and ``initrd``, and optionally
+    ``answers``. These files replace the VM's own boot settings. The domain stops at the installer's
+    first reboot, because starting the installed system is left to the cluster.
+
+    The installer gets only the cloud-init seed and the disks in ``vms[].disks``. Disks under the
+    pillar key ``domain`` may hold data, which an unattended installer would overwrite without
+    asking.
     """
     new = {target for _, target in disk_sources.targets(vm)}
     for disk in root.xpath("devices/disk[not(@device) or @device='disk' or @device='lun']"):
@@ -77,7 +83,8 @@ def chosen_entry(vm: Vm, first: Entry | None) -> Entry | None:
 def command_line(vm: Vm, entry: Entry) -> str:
     """Return the installer's kernel command line.
 
-    It has the GRUB entry's arguments, then kvmha's, then the pillar's; the last of a name wins.
+    The GRUB entry's arguments come first, then kvmha's, then the pillar's. If an argument is
+    repeated, its last value applies.
     """
     arguments = list(entry.arguments)
     end = next((i for i, word in enumerate(arguments) if word in ("--", "---")), len(arguments))

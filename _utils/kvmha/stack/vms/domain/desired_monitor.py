@@ -1,9 +1,9 @@
 """Generates the guest health check script, which VirtualDomain runs at every monitor operation.
 
-Each VM has one self-contained script beside its domain XML. So it reaches all nodes at once, and
-only HTTPS and ping need a package on them. It is bash, because each fork counts on a busy host: a
-serial check costs one program, a port check two. ``agents/vm/guest_check.sh`` reads its exit
-status.
+Each VM has one self-contained script beside its domain XML on shared storage, so an update reaches
+all nodes at once. Only the HTTPS and ping checks need a package on the nodes. The script is written
+in bash to start few processes on a busy host: a serial console check starts one, and a port check
+two. ``agents/vm/guest_check.sh`` reads the script's exit status.
 """
 
 from __future__ import annotations
@@ -210,9 +210,10 @@ _PROVOCATION = """
 def script(spec: ClusterSpec, vm: Vm) -> str:
     """Return the text of the guest health check script for ``vm``.
 
-    The script retries until all checks pass, or ``monitor.timeout`` is over. Except during a start,
-    a guest also passes if a job or libvirt kept it from responding. Raises ValueError for a VM
-    without ``monitor``.
+    The script retries until all checks pass, or ``monitor.timeout`` is over. It ignores a failure
+    if a kvmha job has frozen or paused the guest, or if libvirt was unable to query the guest
+    agent. These two exceptions do not apply while the VM starts. Raises ValueError for a VM without
+    ``monitor``.
     """
     if vm.monitor is None:
         raise ValueError(f"vm {vm.name} has no monitor")

@@ -1,8 +1,10 @@
-"""libvirt's domain XML: parse, render, addresses, differences.
+"""Parses, renders and compares libvirt's domain XML, and gives each value in it an address.
 
-An address is the path of an element without ``domain`` and ``devices``, with the key of
-one of several in brackets and an attribute behind ``@``: ``memory``, ``os.type@machine``,
-``disk[hda].source@file``, ``interface[52:54:00:1c:2b:3a].source@bridge``.
+An address is the dotted path of an element, without the levels ``domain`` and ``devices``. If an
+element can occur several times, a key in brackets selects one. An attribute follows ``@``.
+Examples: ``memory``, ``os.type@machine``, ``disk[hda].source@file``,
+``interface[52:54:00:1c:2b:3a].source@bridge``.
+
 Source: https://libvirt.org/formatdomain.html.
 """
 
@@ -36,7 +38,10 @@ _KEYED = ("disk", "interface", "channel", "watchdog", "hostdev")
 
 
 def parse(text: str | bytes, *, where: str = "domain XML") -> Element:
-    """Return the root of a domain XML; raise KvmhaError, naming ``where``, if it is none."""
+    """Parse a domain XML, and return its root element.
+
+    Raises KvmhaError if ``text`` is not a domain XML. ``where`` names its origin in that error.
+    """
     hint = "repair the file, or move it away"
     root = xml_text.parse(text, where, hint=hint, limit=limits.DOMAIN, remove_blank_text=True)
     if root.tag == _UNFINISHED:
@@ -87,7 +92,10 @@ def devices_by_name(root: Element) -> dict[str, Element]:
 
 
 def values(root: Element) -> dict[str, str]:
-    """Return every value of a domain XML by address, without passwords and the ownership record."""
+    """Return every value of a domain XML, keyed by its address. Passwords are hidden.
+
+    The metadata in which kvmha lists the values that came from the pillar is left out.
+    """
     return {path: secrets.shown(name, value) or "" for path, _, name, value in walk(root)}
 
 
@@ -153,7 +161,10 @@ def device_of(address: str) -> str:
 
 
 def walk(element: Element) -> list[Value]:
-    """Return every attribute and text in ``element``, except for kvmha's ownership record."""
+    """Return every attribute and text in ``element`` and its descendants.
+
+    The metadata in which kvmha lists the values that came from the pillar is left out.
+    """
     found: list[Value] = []
     _collect(element, "", found)
     return found

@@ -42,7 +42,7 @@ class LiveChange:
 
     @property
     def key(self) -> str:
-        """The ID of this step in the domain's metadata, which lists the refused steps."""
+        """The ID under which the domain's metadata lists this change if it was refused."""
         text = f"{self.verb} {self.part} {self.change.new}"
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
@@ -83,14 +83,15 @@ def live(
     on_request: bool = False,
     exists: Callable[[str], bool] = bool,
 ) -> Live:
-    """Compare the live XML ``running`` with ``desired``; return the live steps and the rest.
+    """Compare the XML ``running`` with ``desired``; split the changes into live and next-start.
 
-    These can change live: the balloon within the memory at start, vCPUs within their maximum, disks
-    on hotpluggable buses, network cards with an address, their networks, and each CD whose image
-    ``exists``. Only devices that the pillar once named are unplugged. Source: virsh(1).
+    These can change live: the memory balloon up to the memory size at start, the number of vCPUs up
+    to its maximum, disks on hotpluggable buses, network cards with an address, the networks of the
+    cards, and CD media. An optional CD image is inserted only if ``exists(path)`` is true. Only
+    devices that the pillar once named are unplugged. Source: virsh(1).
 
-    ``on_request`` means that a user has asked for this VM with ``live=True``. That permits
-    unplugging, and retries the steps that the domain has refused.
+    ``on_request`` is True if a user has named this VM in a command with ``live=True``. That permits
+    unplugging, and retries the changes that the domain has refused before.
     """
     after = copy.deepcopy(running)
     refused = set() if on_request else merge.refused(running)
@@ -124,10 +125,11 @@ def record(
     done: Collection[LiveChange],
     refused: Collection[LiveChange] = (),
 ) -> str:
-    """Return the metadata that lists kvmha's values in ``running``, after the steps ``done``.
+    """Return the metadata that lists which values of the domain ``running`` came from the pillar.
 
-    The next plan reads it. A value that waits for the next start stays listed, as does a device
-    that the guest has not released.
+    The list includes the effects of the live changes in ``done``, and the next plan reads it. A
+    value stays listed if its removal waits for the next start. So does a device that the guest has
+    not released yet.
     """
     changed = {step.part for step in done if step.verb != DETACH}
     present = {domain.device_of(address) for address in domain.values(running)}
@@ -159,8 +161,8 @@ def _memory(after: domain.Element, desired: domain.Element, take: _Take) -> None
 def _processors(after: domain.Element, desired: domain.Element, take: _Take) -> None:
     """Add the step that changes the number of vCPUs, if that is possible live.
 
-    libvirt removes only vCPUs that are marked as hotpluggable, such as added ones. An emulated vCPU
-    stays: QEMU 7.2 crashes at the next hotplug after it has removed one.
+    libvirt removes only vCPUs that are marked as hotpluggable, such as those that were added live.
+    Without KVM, no vCPU is removed: QEMU 7.2 would crash at the next hotplug.
     """
     vcpu, desired_vcpu = after.find("vcpu"), desired.find("vcpu")
     if vcpu is None or desired_vcpu is None:

@@ -1,4 +1,4 @@
-"""Sets the default of the pillar key ``migrate``: true if the pillar shows that the VM can.
+"""Sets the default of ``migrate``: true for each VM whose pillar settings allow live migration.
 
 See docs/adr/0064-vms-migrate-by-default.md.
 """
@@ -33,7 +33,9 @@ _STATIC_LABEL = "seclabel[@type='static' or @type='none'][not(@model != 'selinux
 def resolved(spec: ClusterSpec) -> ClusterSpec:
     """Return the validated ``spec`` with ``migrate`` set to true or false for every VM.
 
-    A VM with a TPM counts as restarting when it moves, until ``on_this_host`` has read its XML.
+    A VM with a TPM that migrates only by default is also put into ``restarting_vms``, the VMs that
+    move by a stop and a start. ``migration_exceptions.on_this_host`` later corrects that set from
+    the VM's domain XML.
     """
     unset = [vm for vm in spec.vms if vm.migrate is None and not _lack_of_transport(spec)]
     own = _configured_in_cib(spec)
@@ -47,9 +49,10 @@ def resolved(spec: ClusterSpec) -> ClusterSpec:
 
 
 def obstacle(spec: ClusterSpec, vm: Vm) -> str:
-    """Return why ``vm`` of a loaded ``spec`` does not migrate live, or an empty string.
+    """Return why ``vm`` does not migrate live, or an empty string if it does.
 
-    For ``spec.tpm_vms``, the answer is a condition that only the hosts can check.
+    ``spec`` must have passed through ``resolved``. For a VM in ``spec.tpm_vms``, the text names the
+    software versions that its TPM needs to migrate, because only the hosts can check those.
     """
     if host := spec.only_host(vm):
         return f"it is pinned to {host}"
@@ -95,7 +98,8 @@ def _files(root: Any) -> list[str]:
 def _lack_of_transport(spec: ClusterSpec) -> str:
     """Return why kvmha cannot set up a migration transport, or an empty string if it can.
 
-    No default may open a port without a password, so tcp needs an explicit ``migrate: true``.
+    The transport tcp opens a port without a password, which must never happen by default. It is
+    therefore used only if a VM explicitly has ``migrate: true``.
     """
     migration = spec.libvirt.migration
     if len(spec.nodes) < 2:

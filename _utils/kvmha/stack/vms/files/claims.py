@@ -1,7 +1,7 @@
 """Keeps a VM from getting another VM's UUID, MAC address or disk. See ADR 92.
 
-The other VM need not be in the pillar: the stored domain XMLs are the only record. They are read
-only for a VM that gains one of these.
+The other VM need not be in the pillar, so the check uses the stored domain XMLs. They are read only
+when a VM is about to get a new UUID, MAC address or disk.
 """
 
 from __future__ import annotations
@@ -34,7 +34,10 @@ _SETTINGS = {_UUID: "domain.uuid", _MAC: "mac", _DISK: "disk"}
 
 
 class _Claim(NamedTuple):
-    """A UUID, MAC address or disk that a VM uses. Two VMs may use a disk that both share."""
+    """A UUID, MAC address or disk that a VM uses.
+
+    Two VMs may use the same disk only if both mark it as shared.
+    """
 
     kind: str
     value: str
@@ -77,9 +80,10 @@ def require_own(spec: ClusterSpec, vm: Vm) -> None:
 def refuse_taken(
     spec: ClusterSpec, vm: Vm, root: domain.Element, stored: domain.Element | None
 ) -> None:
-    """Raise Refused if the XML ``root`` adds another VM's UUID, MAC or disk to ``stored``.
+    """Raise Refused if the new domain XML ``root`` takes another VM's UUID, MAC address or disk.
 
-    For a new VM (no ``stored``), also refuses the former name of a renamed VM.
+    Values that the existing XML ``stored`` already has are not checked. A new VM, for which
+    ``stored`` is None, is also refused if its name is the former name of a renamed VM.
     """
     if stored is None:
         _refuse_former_name(spec, vm)
@@ -107,7 +111,11 @@ def _refuse_former_name(spec: ClusterSpec, vm: Vm) -> None:
 
 
 def _rivals(spec: ClusterSpec, others: list[_Owner], claim: _Claim) -> Iterator[_Owner]:
-    """Yield the VMs in ``others`` that use ``claim``, unless the pillar removes it from them."""
+    """Yield the VMs in ``others`` that use the UUID, MAC address or disk in ``claim``.
+
+    A VM is left out if its pillar entry takes that value away. The disks of VMs in the pillar are
+    not checked here, but in ``disk_owners``.
+    """
     listed = _listed(spec)
     for owner in others:
         if owner.name not in listed:

@@ -67,7 +67,7 @@ def discard(record: Relocation, home: str, used: Collection[str]) -> None:
 
 
 class Copier:
-    """Copies all files from the folder ``old`` to ``new``, except the disks ``staying``."""
+    """Copies all files from the folder ``old`` to ``new``, except the disks in ``staying``."""
 
     def __init__(self, old: str, new: str, staying: Collection[str]) -> None:
         self.old, self.new, self.staying = old, new, staying
@@ -82,7 +82,10 @@ class Copier:
                 raise Refused(f"cannot move {self.old}: {path} already exists", hint=hint)
 
     def record(self, names: Collection[str] = ()) -> None:
-        """Write the move's record to both folders, adding the files ``names`` to be copied."""
+        """Write ``.relocation.json`` to both folders, listing the files copied so far.
+
+        ``names`` adds the files that are about to be copied.
+        """
         listed = sorted({*self._copied, *names}, key=self._order)
         text = records.text_of(Relocation(self.old, self.new, tuple(listed)))
         for folder in (self.old, self.new):

@@ -13,9 +13,11 @@ CREATE, DELETE, REVERT = "snapshot_vm", "delete_snapshot", "revert_vm"  # the co
 
 @immutable
 class Saved:
-    """One snapshot: the content of the disks below their overlays with the number ``layer``.
+    """One snapshot of a VM's disks.
 
-    ``is_quiesced`` is True if the guest had frozen its filesystems, or was off.
+    Taking it added an overlay with the number ``layer`` to each disk. The snapshot's content is in
+    the files below those overlays. ``is_quiesced`` is True if the guest had frozen its filesystems,
+    or was off.
     """
 
     name: str

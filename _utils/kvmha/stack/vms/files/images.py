@@ -196,10 +196,11 @@ def fill_device(
 ) -> tuple[bytes, bytes]:
     """Write the image ``source`` to the block device ``path``, bypassing the page cache.
 
-    ``size`` is the device's, in bytes. The data before ``begin`` and from ``end`` on is returned
-    instead of written, because those areas identify an interrupted run. Data on the device beyond
-    the image is kept. Raises KvmhaError if ``source`` does not exist, refers to other files or is
-    larger than the device.
+    ``size`` is the size of the device in bytes. Only the range from offset ``begin`` to ``end`` is
+    written, because the device's areas outside that range identify an interrupted run. The image's
+    data before and after the range is returned, for the caller to write last. Data on the device
+    beyond the image is kept. Raises KvmhaError if ``source`` does not exist, refers to other files
+    or is larger than the device.
     """
     with _opened(source, size) as whole:
         if whole.image.size > begin:
@@ -338,7 +339,7 @@ def convert(
     target: Path | guard.Options,
     on_progress: OnProgress,
 ) -> None:
-    """Run ``qemu-img convert``. ``on_progress`` is called each second, and ends it by raising."""
+    """Run ``qemu-img convert``. ``on_progress`` is called each second, and may raise to abort."""
     percent = 0
 
     def report(text: str) -> None:

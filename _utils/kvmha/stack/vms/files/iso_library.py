@@ -1,4 +1,7 @@
-"""Finds the ISO images that a command may insert, and denies its user all other host files."""
+"""Finds the ISO images that a command may insert into a VM's CD drive.
+
+All other files are refused, so that the command's user cannot read host files through a guest.
+"""
 
 from __future__ import annotations
 

@@ -36,7 +36,7 @@ def existing(path: str) -> list[str]:
 
 
 def passed_over(root: Element) -> Iterator[str]:
-    """Yield the overlays that the XML ``root`` skips, because it names an older file."""
+    """Yield each overlay that is newer than the file that the XML ``root`` uses for its disk."""
     for path in map(overlays.file_of, overlays.disks(root).values()):
         yield from (it for it in existing(path) if overlays.layer_of(it) > overlays.layer_of(path))
 
@@ -54,7 +54,10 @@ def chain(runner: Runner, path: str, format: str = overlays.FORMAT) -> list[Laye
 
 
 def create(runner: Runner, path: str, below: Layer, size: int = 0) -> None:
-    """Create the empty overlay ``path``, backed by the file of ``below``'s name in its folder."""
+    """Create the empty overlay ``path`` on top of the layer ``below``.
+
+    The overlay names its backing file without a directory, so that file must be in the same folder.
+    """
     files.opened(path, "create").close()
     options = ["-q", "-f", overlays.FORMAT, *_backing(below)]
     guard.run(runner, "create", *options, Path(path), str(size or below.size))
@@ -80,9 +83,10 @@ def merge(
     on_percent: OnProgress,
     places: Sequence[str],
 ) -> None:
-    """Commit ``layers[index]`` into its backing file, and rebase the overlay above it onto that.
+    """Commit ``layers[index]`` into its backing file, and rebase the next overlay onto that file.
 
-    No VM may be using the disk. ``places`` are the permitted locations of the base's backing files.
+    ``layers`` is ordered top first. No VM may be using the disk. ``places`` lists the locations in
+    which the base image may have backing files of its own.
     """
     image = chains.image(layers[index].path, overlays.FORMAT, places)
     drop_bitmaps(runner, layers)

@@ -1,6 +1,6 @@
-"""Detects existing VMs that are in the pillar but have not been adopted yet.
+"""Detects VMs in the pillar that libvirt already has, but kvmha has not adopted yet.
 
-A deployment would create them again, with other disks.
+Without this check, a deployment would create such a VM a second time, with other disks.
 """
 
 from __future__ import annotations

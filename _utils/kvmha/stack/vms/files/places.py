@@ -104,7 +104,10 @@ def refuse_mistakes(spec: ClusterSpec, vm: Vm) -> None:
 
 
 def refuse_stranded_cd(spec: ClusterSpec, vm: Vm) -> None:
-    """Raise Refused if ``vm`` leaves the filesystem of its CD, which a standby would unmount."""
+    """Raise Refused if ``vm`` would move away from the filesystem that holds its CD image.
+
+    When its node goes into standby, that filesystem would be unmounted while the VM uses the image.
+    """
     path = "" if (root := _root(spec, vm)) is None else cdrom.inserted(vm, root)
     if path and not is_within(path, [spec.folder_of(vm), *mounts(spec, homes.wanted(spec, vm))]):
         raise Refused(
@@ -180,9 +183,10 @@ def _placed(spec: ClusterSpec, vm: Vm, disk: Disk, stored: Element | None) -> Di
 
 
 def _format(disk: Disk, stored: Element) -> str:
-    """Return the disk's format from the XML; with snapshots, the pillar's or else raw.
+    """Return the format of the disk's base image, as given in its XML element ``stored``.
 
-    The XML does not give the format below an overlay, and that value is never used to open a file.
+    With snapshots, the XML gives only the format of the top overlay. The result is then the
+    pillar's format, or else raw. This fallback is never used to open a file.
     """
     return (disk.format or "raw") if _has_snapshots(stored) else overlays.format_of(stored)
 

@@ -1,11 +1,13 @@
 """Records when a job freezes or pauses a guest, so the guest check does not take it for hung.
 
-A file holds the host's uptime at which the stall ends at the latest. Nobody has to remove it, so
-after a killed job, failed checks are ignored for LONGEST_SECONDS only. See ADR 63.
+One file for each VM holds the latest time at which this stall ends, as the host's uptime. The file
+needs no cleanup: after a killed job, failed checks are ignored for at most LONGEST_SECONDS. See ADR
+63.
 
-A job that needs the guest to stay paused also puts a hold on it. Otherwise the resource agent would
-resume a guest that an I/O error had paused before: libvirt keeps only the first reason. A hold
-outlasts a killed job.
+A job that needs the guest to stay paused also sets a hold, a mark that keeps the resource agent
+from resuming the guest. The agent resumes guests that an I/O error has paused. If such an error
+came before the job's pause, libvirt still reports the error as the reason. A hold stays set if its
+job is killed.
 """
 
 from __future__ import annotations

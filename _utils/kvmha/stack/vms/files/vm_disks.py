@@ -1,9 +1,10 @@
 """Fills a VM's volumes and devices, writes its cloud-init seed, and records the progress.
 
-The record, ``disks.json`` beside the domain XML, is written before the first byte and after the
-last. A disk that a killed run left half-written is recognised by a mark that is both in the record
-and on the device, because its path may lead to another disk by then. The first MiB is written last:
-as long as the disk begins with zeros, nobody else has used it.
+The record is ``disks.json`` beside the domain XML. It is written before the first byte of a disk
+and after the last. A killed run may leave a disk half-written, and the device path may later lead
+to another disk. So a half-written disk is recognised by a unique mark, which is both in the record
+and on the device. The first MiB is written last: as long as the disk begins with zeros, nobody else
+has used it.
 """
 
 from __future__ import annotations
@@ -115,7 +116,8 @@ def _fill(
 ) -> tuple[bytes, bytes]:
     """Write the image ``source`` to ``path``; return the two parts that must be written last.
 
-    These are its first MiB, and the page that replaces kvmha's mark.
+    These are the image's first MiB, and the page that overwrites kvmha's mark. That mark identifies
+    the device as half-written.
     """
     size, end = disk_io.size(path), blockdev.note_offset(path)
     head = rest = b""

@@ -1,4 +1,4 @@
-"""Two corrections to the AppArmor profile that libvirt writes for a domain."""
+"""Edits a domain's AppArmor profile so that QEMU can write to the backing files of its disks."""
 
 from __future__ import annotations
 
@@ -14,12 +14,14 @@ PROFILES = Path("/etc/apparmor.d/libvirt")
 
 @contextmanager
 def writing(runner: Runner, uuid: str, paths: Sequence[str]) -> Iterator[None]:
-    """Adjust the domain's AppArmor profile so the block may write the backing files ``paths``.
+    """Let the domain write to the backing files ``paths`` during the ``with`` block.
 
-    To keep the audit log quiet, the profile denies writes to each backing file. That overrides the
-    permission that libvirt adds for a commit or a bitmap's removal, so those rules are removed.
-    libvirt may then rewrite the profile without its rules for the domain's macvtap devices, so
-    these are restored afterwards. Does nothing if the domain ``uuid`` has no profile.
+    To keep the audit log quiet, libvirt's AppArmor profile has a deny rule for writes to each
+    backing file. A deny rule overrides the permission that libvirt adds for a block commit or for
+    removing a bitmap. So the deny rules for ``paths`` are removed first.
+
+    During the block, libvirt may rewrite the profile and lose the rules for the domain's macvtap
+    devices. Lost rules are restored afterwards. Does nothing if the domain ``uuid`` has no profile.
     """
     rules = PROFILES / f"libvirt-{uuid}.files"
     denials = {f'deny "{Path(path).resolve()}" w,' for path in paths}

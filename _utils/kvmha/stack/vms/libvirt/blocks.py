@@ -62,10 +62,11 @@ class Blocks(Libvirt):
             raise KvmhaError(f"copying disk {target} of {name} ended early", hint=hint)
 
     def wait(self, name: str, target: str, on_bytes: OnBytes) -> bool:
-        """Wait until a disk's block job is ready to pivot; False if it or the guest is gone.
+        """Wait until a disk's block job is ready to pivot; return False if the job is gone.
 
-        There is no time limit: ``on_bytes`` is called at each poll, and aborts the job by raising.
-        A failed poll counts as one without progress.
+        That includes a guest that has stopped. There is no time limit: ``on_bytes`` is called at
+        each poll, and may raise to abort the job. After a failed poll, it gets the previous
+        progress again.
         """
         done, total, began = 0, 0, time.monotonic()
         while True:
@@ -90,7 +91,11 @@ class Blocks(Libvirt):
         return (int(found[1]), int(found[2])) if found else None
 
     def pivot(self, name: str, *targets: str) -> None:
-        """Pause the guest and pivot to the copies, which equal the originals until ``resume``."""
+        """Pause the guest, and switch the disks ``targets`` over to their mirror copies.
+
+        The guest stays paused until ``resume``, so the copies and the originals are equal until
+        then.
+        """
         stalls.begin(name)
         stalls.hold(name)
         self.run("suspend", name)
@@ -119,7 +124,7 @@ class Blocks(Libvirt):
         return bool(root.xpath(f"//disk[target/@dev=$dev]/mirror{condition}", dev=target))
 
     def resume(self, name: str) -> None:
-        """Resume the guest if it is paused, and end the hold that ``pivot`` has put on it."""
+        """Resume the guest if it is paused, and undo the ``stalls.hold`` call of ``pivot``."""
         stalls.release(name)
         if self.is_paused(name):
             self.run("resume", name)
@@ -131,9 +136,10 @@ class Blocks(Libvirt):
 
 
 def _only_gains(on_bytes: OnBytes) -> OnBytes:
-    """Wrap a progress callback so that it advances only when fewer bytes remain than ever.
+    """Wrap a progress callback so that it advances only when the remaining bytes reach a new low.
 
-    QEMU also counts recopied bytes as done.
+    QEMU's count of finished bytes also grows when it copies data again that the guest has
+    rewritten, although the job gets no closer to its end.
     """
     best = (0, 0)
 

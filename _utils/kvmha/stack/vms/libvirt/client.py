@@ -132,7 +132,7 @@ class Libvirt:
 
     @cached_property
     def _backend(self) -> Binding | Virsh:
-        """Chosen at its first use, since ``run`` and its variants need no binding."""
+        """The backend. It is chosen at first use, since plain virsh commands need no binding."""
         from kvmha.stack.vms.libvirt.binding import Binding  # noqa: PLC0415 - ADR 80
 
         has_binding = self._chosen == BINDING if self._chosen else Binding.is_here()
@@ -158,7 +158,10 @@ class Libvirt:
         return done.output.partition("\n")[0] if done and done.returncode else ""
 
     def run(self, *arguments: str, xml: str | None = None, timeout: float = 60.0) -> str:
-        """Return the output of a virsh command that has no method; ``xml`` is its input."""
+        """Run any virsh command and return its output; ``xml`` is its standard input.
+
+        Use this for commands for which this class has no dedicated method.
+        """
         return self._virsh.run(*arguments, xml=xml, timeout=timeout)
 
     def run_batch(self, commands: Sequence[Sequence[str]], *, timeout: float) -> list[str]:
@@ -284,7 +287,8 @@ class Libvirt:
     def conversion_errors(self, xmls: Sequence[str]) -> list[str]:
         """Run ``domxml-to-native`` on each XML in one virsh; return each error, empty if none.
 
-        Only a timeout is raised. The conversion has side effects: use ``dry_run``.
+        Of all failures, only a timeout raises an exception. The conversion has side effects on the
+        host, so use the module ``dry_run``, which prevents them.
         """
         try:
             if isinstance(self._backend, Virsh) and len(xmls) > 1:
@@ -366,8 +370,9 @@ class Libvirt:
     def change(self, name: str, verb: str, *arguments: str, xml: str = "") -> None:
         """Change the running domain ``name``, but not its definition.
 
-        ``verb`` is that of virsh: setmem (KiB), setvcpus, attach-device, detach-device,
-        update-device (by force), or metadata, whose ``xml`` is that of our namespace.
+        ``verb`` is one of these virsh commands: setmem (in KiB), setvcpus, attach-device,
+        detach-device, update-device (run with ``--force``), or metadata. ``xml`` is the device, or
+        for metadata the element to store under kvmha's XML namespace.
         """
         calls: dict[str, Callable[[Any], object]] = {
             "setmem": lambda it: it.setMemoryFlags(int(arguments[0]), _LIVE),

@@ -25,7 +25,8 @@ KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts"
 class Identity:
     """A node's public keys: root's public key for migrations, and its host keys.
 
-    ``certificate`` is that of its authority for TLS. ``speeds`` has the Mbit/s of each link.
+    ``certificate`` is the certificate of the node's own TLS certificate authority. ``speeds`` has
+    the speed of each of the node's cluster links in Mbit/s.
     """
 
     key: str
@@ -73,7 +74,8 @@ class Observed:
 class DesiredTrust:
     """The desired lines of kvmha's block in each SSH file; empty if no VM migrates over SSH.
 
-    ``keeps`` is True if the pillar has no keys at all; the node then keeps those that it trusts.
+    ``keeps`` is True if the pillar has no node's public keys at all. The node then keeps the keys
+    that it already trusts.
     """
 
     key: bool = False

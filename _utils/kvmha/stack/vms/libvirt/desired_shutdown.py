@@ -33,8 +33,9 @@ _REST_MINUTES = 10  # as shipped: systemd waits for 30 minutes, and Pacemaker fo
 def order(service: str) -> dict[str, str]:
     """Return the drop-in that stops the cluster before libvirt's ``service`` and its helpers.
 
-    The stock agent orders the cluster only after libvirtd.service (resource-agents issue 2081)
-    and the guests, and not at all for a VM that it finds running.
+    The distribution's VirtualDomain agent sets a stop order too, but an incomplete one. It covers
+    only the guests and libvirtd.service (resource-agents issue 2081). The agent also sets no order
+    when it finds a VM already running.
     """
     return {ORDER: f"[Unit]\nWants={GUESTS}\nAfter={service}.service {' '.join(_NEEDED)}\n"}
 

@@ -40,8 +40,9 @@ def refusal(libvirt: Libvirt, root: Element) -> str:
 def refusals(libvirt: Libvirt, roots: Mapping[str, Element]) -> dict[str, str]:
     """Return name -> reason for the domains that libvirt refuses, or whose NIC model QEMU lacks.
 
-    An error counts only if it occurs twice, and not also for an empty domain. Any other error is a
-    problem of the daemon.
+    A refused domain is checked a second time, together with a minimal domain. The error is reported
+    only if it recurs, and the minimal domain does not get the same one. Otherwise the fault lies
+    with the daemon, and not with the XML.
     """
     errors = libvirt.conversion_errors([_dry_run_xml(root) for root in roots.values()])
     doubts = {name: it for name, it in zip(roots, errors, strict=True) if it and _NOWHERE not in it}

@@ -57,9 +57,10 @@ def known_host(names: Iterable[str], key: str) -> str:
 def identity(names: Iterable[str], path: str) -> list[str]:
     """Return the ssh_config lines that use the key ``path`` for libvirt's ssh to hosts ``names``.
 
-    Any other ssh to these hosts must not use it: it would reach libvirt instead of a shell. ``Match
-    exec`` looks at the command line of its parent, the ssh process, in which libvirt names its
-    helper (see virNetClientSSHHelperCommand in libvirt's src/rpc/virnetclient.c).
+    Other ssh connections to these hosts must not use this key, because they would reach libvirt
+    instead of a shell. So a ``Match exec`` condition searches the ssh command line for
+    ``virt-ssh-helper``, the remote command that libvirt passes. Source:
+    virNetClientSSHHelperCommand in libvirt's src/rpc/virnetclient.c.
     """
     is_libvirt = f"grep -qa {_HELPER} /proc/$PPID/cmdline"
     return [

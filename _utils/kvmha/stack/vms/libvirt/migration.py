@@ -20,9 +20,11 @@ _PORTS = "49152-49215/tcp, or libvirt.migration.port_min to port_max"
 def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
     """Raise Refused for migration options that this host's virsh does not know.
 
-    Each migration would fail. With ``--help`` at the end, virsh only parses them. If virsh is
-    missing or broken, they pass. A default must not stop a deployment: if no VM sets ``migrate``
-    explicitly, the errors are returned as notes.
+    Such options would make every migration fail. The check appends ``--help``, so virsh only parses
+    the options. It is skipped if virsh is missing or broken.
+
+    If no VM sets ``migrate: true`` explicitly, the errors are returned as notes instead of raised.
+    Migration is then only a default, which must not stop a deployment.
     """
     if not spec.moves:
         return []
@@ -51,8 +53,9 @@ def refuse_unknown_options(runner: Runner, spec: ClusterSpec) -> list[str]:
 def peers(runner: Runner, spec: ClusterSpec, names: Collection[str]) -> dict[str, str]:
     """Return for each node in ``names`` why VMs cannot migrate to it; empty where they can.
 
-    Its libvirt is queried over the same connection as in a migration. A migration port is probed on
-    each link that the agent would try: "connection refused" shows that no firewall drops it.
+    Each node's libvirt is queried over the same connection as in a migration. A migration port is
+    then probed on each link that the resource agent would try. "Connection refused" counts as
+    success, because it shows that no firewall drops the packets.
     """
     others = [peer for peer in spec.nodes if peer.name in names]
     with ThreadPoolExecutor(max_workers=max(len(others), 1)) as pool:

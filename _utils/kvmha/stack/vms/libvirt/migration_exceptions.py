@@ -1,4 +1,8 @@
-"""Exceptions to migration by default that only a host sees: a TPM, a dynamic label on GFS2."""
+"""Finds the VMs whose domain XML rules out the live migration that they would get by default.
+
+The causes are a TPM that is not set up for migration, and a dynamic SELinux label on GFS2. Only a
+host can check these, because the pillar does not show them.
+"""
 
 from __future__ import annotations
 
@@ -23,10 +27,14 @@ _SETTING = "string(//primitive[@id=$id]/meta_attributes/nvpair[@name='allow-migr
 
 
 def on_this_host(spec: ClusterSpec) -> ClusterSpec:
-    """Return ``with_current_filesystems`` of the cluster, with its ``restarting_vms``.
+    """Return ``spec`` with ``restarting_vms`` updated from the domain XMLs that this host reads.
 
-    A VM whose XML cannot be read keeps the setting of its resource. A new one will get a label if
-    it needs one, but its TPM is not decided yet.
+    That set has the VMs whose TPM or SELinux label prevents live migration. ``spec`` must come from
+    ``with_current_filesystems``.
+
+    If a VM's XML cannot be read, ``allow-migrate`` of its Pacemaker resource is used. A new VM has
+    neither, and is in the set only if it has a TPM: a static label will be added if needed, but
+    whether the TPM can migrate is not known yet.
     """
     candidates = spec.migrate_by_default if selinux.is_enabled() else ()
     by_default = bool(candidates) and selinux.confines_vms(spec)

@@ -52,9 +52,10 @@ def confines_vms(spec: ClusterSpec) -> bool:
 
 
 def plan_policy(runner: Runner, spec: ClusterSpec) -> Plan:
-    """Plan kvmha's policy module, and the labels under the lockspace's unmounted mount point.
+    """Plan to install kvmha's policy module, and to label the lockspace's mount point.
 
-    libvirt needs both before it starts. Reads no cluster filesystem.
+    The labels are those of the local directory, while the cluster filesystem is not mounted on it.
+    libvirt needs the module and the labels before it starts. Reads no cluster filesystem.
     """
     types = _types(runner, spec)
     if types is None:
@@ -121,8 +122,9 @@ def mislabelled(runner: Runner, spec: ClusterSpec) -> dict[str, str]:
 def migration_blockers(root: Element) -> Iterator[str]:
     """Yield why the running domain ``root`` would lose its disks during a live migration.
 
-    The target labels them with categories of its own choice. GFS2 shows that to the source at once,
-    where the guest still runs; OCFS2 does not.
+    With a dynamic label, the target host relabels the disks with SELinux categories of its own
+    choice. On GFS2, the source host sees the new labels at once, and denies access to the guest
+    that still runs there. On OCFS2, the source host does not see them at once.
     """
     label = root.xpath("string(seclabel[@model='selinux'][@type='dynamic']/label)")
     if not label or not is_enforcing():
@@ -145,7 +147,7 @@ def label_beneath(runner: Runner, mount: str) -> None:
 
 
 def _types(runner: Runner, spec: ClusterSpec) -> Types | None:
-    """Return the types of this host's policy; None if there is nothing to label."""
+    """Return the SELinux types for libvirt's files on this host; None if nothing needs labels."""
     if not is_enabled() or "libvirt" in spec.as_found or not (mounts := _mounts(spec)):
         return None
     above = sorted({str(folder) for mount in mounts for folder in Path(mount).parents})

@@ -72,8 +72,9 @@ def release(vm: str, path: str) -> None:
 def released(vm: str, paths: Sequence[str]) -> Iterator[None]:
     """Release the VM's leases on the backing files ``paths``, before and after the block.
 
-    libvirt acquires one whenever it writes such a file, and never releases it. It could then
-    neither write that file again, nor resume the guest on it. A killed job may have left one.
+    libvirt acquires a lease whenever it writes to a backing file, and never releases it. That
+    leftover lease keeps libvirt from writing to the file again, and from resuming the guest on it.
+    The release before the block removes any lease that a killed job has left.
     """
     for path in paths:
         release(vm, path)
@@ -98,7 +99,8 @@ def retake(old: Sequence[Path], new: Path) -> None:
 def _retake(key: str, guests: Sequence[Guest], old: Sequence[Path], new: Path) -> None:
     """Release the lease ``key`` in all lockspaces, and acquire it again in ``new``.
 
-    A paused guest gets no lease on its disks. Other leases, such as on a copy, keep their holder.
+    If the lease is for a guest's disk, it is acquired only while that guest runs, and not while it
+    is paused. Any other lease, such as for the copy of a disk, goes back to the guest that held it.
     """
     users = [guest for guest in guests if key in guest.disks]
     released = {

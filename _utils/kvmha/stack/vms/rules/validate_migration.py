@@ -126,9 +126,9 @@ def _against_tls(options: str) -> str:
 
 
 def _label_without_key(spec: ClusterSpec, vm: Vm) -> str:
-    """Return the VM's static DAC label (``user:group``) if it may be unable to read the TLS key.
+    """Return the VM's static DAC label (``user:group``) if it may lack access to the TLS key.
 
-    The result is empty if the label is known to share a group with other VMs.
+    The result is empty if the VM has no such label, or the label names root or QEMU's usual group.
     """
     readers = {"root", "0", *QEMU_GROUPS, str(spec.libvirt.qemu_conf.get("group", "")).lstrip("+")}
     labels = (vm.domain.seclabels or ()) if vm.domain else ()

@@ -123,7 +123,10 @@ def _admitted(member: Member, within: Collection[str]) -> str:
 
 
 def _real(name: str) -> Path:
-    """Resolve an absolute path. A name with a protocol stays relative, so is never permitted."""
+    """Resolve the symbolic links in an absolute path; return any other name unresolved.
+
+    A name with a protocol, such as ``nbd:...``, thus matches no permitted location.
+    """
     return Path(os.path.realpath(name) if name.startswith("/") else name)
 
 

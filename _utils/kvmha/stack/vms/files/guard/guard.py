@@ -1,7 +1,8 @@
 """Runs ``qemu-img`` and ``qemu-nbd`` in a sandbox that has only the files that the caller names.
 
-So it does not matter which files a header names, or when it was written. No other code may start
-these programs: tests/checkout/test_image_programs.py.
+An image header may name any other file, and may change after it was checked: the program still
+cannot open that file. No other code may start these two programs, which
+tests/checkout/test_image_programs.py enforces.
 """
 
 from __future__ import annotations
@@ -72,7 +73,11 @@ def follow(
     descriptors: Sequence[int] = (),
     hint: str = "",
 ) -> None:
-    """Run a long command of ``qemu-img`` as ``Runner.follow`` does; it gets ``descriptors`` too."""
+    """Run a long ``qemu-img`` command in the sandbox, and pass its output to ``on_output``.
+
+    The program inherits ``descriptors`` as well as the files in ``arguments``. See
+    ``Runner.follow``.
+    """
     with _handed_over(["qemu-img", *arguments]) as (argv, own):
         runner.follow(
             argv,

@@ -1,7 +1,7 @@
 """Runs work on storage that may hang, such as a NAS, in a child process that can be abandoned.
 
-A process that waits for a dead server may be unkillable. If it had a file of the cluster filesystem
-open, that could not be unmounted, and Pacemaker would fence the host.
+A process that waits for a dead server may be unkillable. If such a process had a file open on the
+cluster filesystem, the unmount would fail, and Pacemaker would fence the host.
 """
 
 from __future__ import annotations

@@ -34,9 +34,9 @@ ENDING_SECONDS = 120.0  # that a cancelled task may take to clean up
 def vm_lock(folder: str, job: str, *, wait: bool = True) -> Iterator[None]:
     """Lock the VM of ``folder`` for ``job`` ("a backup on ha-host1"); the folder need not exist.
 
-    A backup or restore test that holds the lock is cancelled for any other kind of job. Raises
-    Refused, naming the holder, if that keeps the lock for some seconds. Without ``wait`` it raises
-    at once, and nothing is cancelled.
+    If a backup or restore test holds the lock, it is cancelled, unless ``job`` is also one of these
+    two. Raises Refused, naming the holder, if the lock is still taken after some seconds. With
+    ``wait=False``, a taken lock raises at once, and nothing is cancelled.
     """
     path, seconds = _path(folder), _WAIT_SECONDS if wait else 0
     with files.opened(path, "append") as stream:
@@ -113,7 +113,8 @@ def unless_busy(folder: str, plan: Callable[[], Plan]) -> Plan:
 def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
     """Preview ``vm_lock``: raise Refused, or return a note on the task that would be cancelled.
 
-    A backup or restore test passes its own ``kind``, because it cancels no other task.
+    ``kind`` is the kind of task that needs the lock. A backup or restore test must pass it, because
+    these two are refused instead of cancelling the lock's holder.
     """
     if (job := holder(folder)) and (kind in GIVING_WAY or not gives_way(job)):
         raise busy(Path(folder).name, job, _user(folder))
@@ -121,7 +122,10 @@ def refuse_busy(folder: str, kind: str = "") -> tuple[str, ...]:
 
 
 def make_way(folder: str, job: str) -> None:
-    """Cancel any backup or restore test of the VM for ``job``; raise TimedOut if it goes on."""
+    """Cancel a running backup or restore test of the VM, so that ``job`` can take the lock.
+
+    Raises TimedOut if the cancelled task does not release the lock in time.
+    """
     if gives_way(other := holder(folder)):
         end(folder, other, f"for {job}")
 

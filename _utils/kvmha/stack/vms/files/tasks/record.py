@@ -98,9 +98,10 @@ def _with_article(kind: str) -> str:
 
 
 def under_tasks(plan: Plan, job_of: Callable[[str], str]) -> Iterator[Problem]:
-    """Yield a problem for each VM that ``plan`` starts, stops or moves during a blocking task.
+    """Yield a problem for each busy VM that ``plan`` would start, stop or move.
 
-    ``job_of`` returns the holder of a VM's lock.
+    A VM is busy while it is locked by a long-running task other than a backup or restore test.
+    ``job_of`` takes a VM's name, and returns the holder of its lock.
     """
     placed = (name for name, (_, after) in plan.placement.items() if after)
     for vm in sorted({*plan.interrupted, *(vm_name_of(it) for it in placed if is_vm_resource(it))}):

@@ -110,7 +110,10 @@ class Task:
 
     @contextmanager
     def keeping_room(self, *folders: str | Path) -> Iterator[None]:
-        """Abort the task if free space in one of ``folders`` falls to the reserve in the block."""
+        """While the ``with`` block runs, abort the task if one of ``folders`` runs low on space.
+
+        The limit is the reserve of free space that kvmha keeps on each filesystem: see ``room``.
+        """
         with self.guarded(lambda: room.keep_reserve(folders)):
             yield
 
@@ -188,9 +191,10 @@ def watched(on_failure: Callable[[TaskRecord], None]) -> Iterator[None]:
 
 
 def end_all(reason: str) -> None:
-    """Cancel all tasks of this node before it unmounts, and refuse new backups for five minutes.
+    """Cancel all tasks of this node, and refuse new backups for five minutes.
 
-    This touches no cluster storage, which blocks without quorum.
+    Call it before the node unmounts the cluster filesystems. It does not access them, because any
+    access blocks while the node has no quorum.
     """
     files.write(_LEAVING, reason)
 
