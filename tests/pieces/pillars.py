@@ -163,9 +163,11 @@ def on_storage(linux: Collection[str] = (), boot_sectors: Collection[str] = ()) 
 def without_serial_logs() -> Pillar:
     """Return two nodes, with a Linux guest on a LUN and a boot sector in a file.
 
-    As by default, neither has its console's log on the cluster filesystem.
+    As by default, neither has its console's log on the cluster filesystem. Both disks are virtio:
+    QEMU's IDE clears its busy bit before it pauses for an error, which a BIOS takes for success.
     """
-    vms = [_linux("lun1", 1, {"device": f"{DISK}raw", "size": "64MiB"}), _boot_sector("ocfs1")]
+    ocfs1 = _boot_sector("ocfs1", _FILE | {"bus": "virtio"})
+    vms = [_linux("lun1", 1, {"device": f"{DISK}raw", "size": "64MiB"}), ocfs1]
     vms = [vm | {"heartbeat": "cpu"} for vm in vms]
     return cluster(2, _DEFAULT_SBD, storage={"filesystems": [_STORE]}, libvirt=_LIBVIRT, vms=vms)
 
