@@ -39,7 +39,7 @@ WITH_IO = {
     """,
     "operations/drills": "orders salt_backend store",
     "operations/steps": """
-        cluster_wide_changes former_nodes layout node_plan state_runs
+        cluster_wide_changes former_nodes former_nodes_handler layout node_plan state_runs
         surveying
     """,
     "operations/storage": "filesystem_check filesystem_removal",
@@ -177,7 +177,7 @@ def test_decisions_do_no_io():
         allowed = EXCEPTIONS.get(name_of(path), set())
         reached = {name.partition(".")[0] for name in imported(path)} & OUTSIDE - allowed
         reached |= {"open", "input", "print", "exec", "eval", "__import__"} & calls(path)
-        reached |= {short(target) for target in used(path) if does_io(target)}
+        reached |= {short(target) for target in called(path) if does_io(target)}
         problems += [f"{short(path)}: {name}" for name in reached]
     assert not problems, listed(problems)
 

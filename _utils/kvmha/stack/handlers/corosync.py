@@ -11,8 +11,9 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import ClusterPart, is_part
 from kvmha.stack.corosync import corosync, node_key, running
 from kvmha.stack.handlers import Handler, StepContext
+from kvmha.stack.host import kernel
 from kvmha.stack.pillar import load_part
-from kvmha.stack.storage import dlm_links
+from kvmha.stack.storage import dlm_links, lockspaces
 
 
 @immutable
@@ -30,7 +31,8 @@ class Conf(Handler):
         todo = corosync.plan_conf(self.here.runner, spec, path, live=path == corosync.CONF)
         adds_link = not path.exists() or any(".ring1_addr" in it.address for it in todo.changes)
         if adds_link and path == corosync.CONF and isinstance(spec, ClusterSpec):
-            dlm_links.refuse_tcp(spec)  # a highstate has no preflight
+            # A highstate has no preflight.
+            dlm_links.refuse_tcp(spec, lockspaces.locks_over(), kernel.supports_sctp)
         return todo
 
     def apply(self, expect: str | None) -> Plan:

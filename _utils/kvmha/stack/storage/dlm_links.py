@@ -6,11 +6,11 @@ fenced.
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from kvmha.core.errors import Refused
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.host import kernel
 from kvmha.stack.resources.desired import initial
-from kvmha.stack.storage import lockspaces
 
 # Each is a message with its hint.
 USES_TCP = (
@@ -24,12 +24,15 @@ NO_SCTP = (
 )
 
 
-def refuse_tcp(spec: ClusterSpec) -> None:
-    """Raise Refused if this host would use TCP on several links, unless the pillar chooses that."""
+def refuse_tcp(spec: ClusterSpec, running: str, has_sctp: Callable[[], bool]) -> None:
+    """Raise Refused if a host would use TCP on several links, unless the pillar chooses that.
+
+    ``running`` is the protocol of the host's DLM, and empty while that is stopped.
+    """
     is_default = spec.storage.dlm_protocol == "auto" and initial(spec)
     if not (spec.storage.uses_dlm and len(spec.nodes[0].links) > 1 and is_default):
         return
-    if lockspaces.locks_over() == "tcp":
+    if running == "tcp":
         raise Refused(f"storage.dlm_protocol: {USES_TCP[0]}", hint=USES_TCP[1])
-    if not kernel.supports_sctp():
+    if not has_sctp():
         raise Refused(NO_SCTP[0], hint=NO_SCTP[1])
