@@ -38,3 +38,17 @@ def test_a_filesystem_that_gets_a_new_cluster_name_needs_no_sbd_slots(site_with,
     monkeypatch.setattr(Node, "steps__plan_changes", lambda _: Plan((change,)))
     outcome = site.type("deploy allow=cluster_stop test=True")
     assert not outcome.problems and address in str(outcome.answer)
+
+
+def test_a_refused_rename_hides_the_refusals_that_follow_from_it(site_with, monkeypatch):
+    plan = Node.kvmha_observe__plan
+
+    def refused(node):
+        answer = plan(node) | {"cluster_wide": {"error": "it runs in old", "is_refused": True}}
+        answer["plans"][0] = {"error": "unmount it on every node", "is_refused": True}
+        return answer
+
+    site = site_with()
+    monkeypatch.setattr(Node, "kvmha_observe__plan", refused)
+    problems = str(site.type("plan").answer["problems"])
+    assert "it runs in old" in problems and "unmount" not in problems

@@ -169,9 +169,9 @@ def _refuse_foreign(
         folder = authkey.path_of(config_dir, other).parent
         if taken:
             lines.append(
-                f"{', '.join(taken)}: belongs to cluster {other} of this master (hint: deploy "
-                f"{other} without it first; if {other} no longer exists: rm -r {folder}; if it "
-                f"was renamed: cluster.former_names: [{other}], with the same nodes)"
+                f"{', '.join(taken)}: belongs to cluster {other} of this master (hint: to rename "
+                f"it, set cluster.former_names: [{other}], with the same nodes; otherwise deploy "
+                f"{other} without it first; if {other} no longer exists: rm -r {folder})"
             )
     if lines:
         raise Refused("\n".join(lines))

@@ -117,6 +117,8 @@ def plan(
         by_node((problem for problem in unknown if problem.code == kind), names)
         for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
     )
+    if any(it.code == cluster_plan.REFUSED for it in obstacles):
+        refused = []  # planned without the cluster-wide change, so their hints would mislead
     status = combined(cluster, snapshot)
     restarts = of_nodes.pop(RESTART.id)
     needed = [change for part in of_nodes.values() for change in part.disruptions]

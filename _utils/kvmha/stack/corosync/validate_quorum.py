@@ -127,6 +127,8 @@ def qdevice_votes_suit_its_algorithm(spec: ClusterSpec) -> Iterator[Problem]:
     algorithm = device.net.algorithm or "ffsplit"
     if algorithm == "ffsplit" and (device.votes != 1 or set(votes_of(spec)) - {1}):
         message = "ffsplit requires one vote for the qdevice and for every node"
+        if device.votes is None:
+            message = f"is missing, and the algorithm {message}"
         yield Problem(f"{_DEVICE}.votes", message, "set it to 1", "QDEVICE_VOTES")
     if algorithm == "lms" and device.votes is not None:
         message = "with lms, corosync calculates the votes"
