@@ -89,7 +89,8 @@ def network_work(
 ) -> dict[str, Any]:
     """Announce work on the network: outages of up to five minutes then reset no host.
 
-    Meanwhile, a dead host is noticed only after six minutes. The announcement ends by itself.
+    Meanwhile, the hosts also wait for a single host that is cut off. Without SBD disks, they wait
+    for a dead host too. The announcement ends by itself.
 
     :param str duration: Time from now, between ``1min`` and ``8h``. Default: the rest of the
         current announcement, or ``30min``.

@@ -24,10 +24,10 @@ storage_has_stalled() {
     return 1
 }
 
-# While DLM recovers, and during announced network work with its last outage.
+# While DLM recovers, and while the hosts wait for their network, until DLM has reconnected.
 locks_may_stall() {
-    local end file status aftermath=480 # seconds: the long consensus timeout, and DLM's reconnection
-    if read -r end < "$run/network-work" && is_before $((end + aftermath)); then return 0; fi
+    local end file status
+    if read -r end < "$run/network-stall" && is_before "$end"; then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi
     done

@@ -83,7 +83,6 @@ def test_the_guest_monitor_for_https(example, changed, tmp_path):
     assert findings(tmp_path / "monitor") == []
 
 
-@pytest.mark.parametrize("name", ["kvmha-boot", "kvmha-network-work"])
-def test_the_services(tmp_path, name):
-    (tmp_path / name).write_text(scripts.script(name))
-    assert findings(tmp_path / name) == []
+def test_the_boot_service(tmp_path):
+    (tmp_path / "kvmha-boot").write_text(scripts.script("kvmha-boot"))
+    assert findings(tmp_path / "kvmha-boot") == []

@@ -101,8 +101,12 @@ class Story:
 
     def daemons(self) -> dict[str, list[str]]:
         """Return, for each node, the long-running processes with their start times."""
-        found = {name: sorted(said.splitlines()) for name, said in self.everywhere(DAEMONS).items()}
-        assert all(len(lines) >= 4 for lines in found.values()), found
+        return {node.name: self.daemons_of(node.name) for node in self.nodes}
+
+    def daemons_of(self, node: str) -> list[str]:
+        """Return the long-running processes of ``node`` with their start times."""
+        found = sorted(self.lab.node(node).run(DAEMONS, check=False).stdout.strip().splitlines())
+        assert len(found) >= 4, (node, found)
         return found
 
     def blank(self, disk: str) -> None:

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
+import time
 
 import pytest
 
+from kvmha.core.wait import pause
+from tests.cluster.network_outage import cut_all, cut_off, journal, until_all, waited_out
 from tests.long.day_two import edited, run
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence]
@@ -34,6 +37,17 @@ def test_it_comes_with_tls(story):
     assert "Nothing to change" in run(story, "plan")
 
 
+def test_an_outage_with_and_without_the_server_costs_nothing(story):
+    with waited_out(story) as ask_for_locks:
+        cut_all(story, [node.name for node in story.nodes])
+        ask_for_locks()
+        pause(60)
+        story.lab.heal()
+        cut_all(story)
+        pause(30)
+    story.until(lambda: all("Connected" in tool(story, number) for number in (0, 1)))
+
+
 @pytest.mark.disrupts(hosts=1)
 def test_one_host_keeps_quorum_when_the_other_loses_power(story):
     lost = story.host_of("web1")
@@ -45,6 +59,23 @@ def test_one_host_keeps_quorum_when_the_other_loses_power(story):
     story.lab.on(lost)
     story.until(lambda: story.succeeds(lost, "mountpoint -q /srv/vmstore"))
     left.run("crm_resource --wait")
+    story.lab.wait_minions()
+
+
+@pytest.mark.disrupts(hosts=1)
+def test_a_host_that_loses_peer_and_server_is_not_waited_for(story):
+    lost = story.host_of("web1")
+    (left,) = (node.name for node in story.nodes[:2] if node.name != lost)
+    until_all(story, "watching")
+    began = time.time()
+    cut_off(story, lost)
+    story.until(lambda: story.running("web1", [left]))
+    print(f"# web1 ran again after {time.time() - began:.0f} s")
+    print(log := journal(story, left, began))
+    assert "one side still has its network" in log
+    story.lab.heal()
+    story.until(lambda: story.succeeds(lost, "mountpoint -q /srv/vmstore"))
+    story.lab.node(left).run("crm_resource --wait")
     story.lab.wait_minions()
 
 

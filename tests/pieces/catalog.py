@@ -48,7 +48,7 @@ _OLD_SWTPM = {"long/test_tpm_migrates.py": ["an_old_swtpm"]}
 _OF_AGENTS = (
     "(sweep and not single_call) or _agent.py or boot_script or firmware_state or guest_monitor"
     " or halted_guests or suspended_checks or migration_failures or migration_queries"
-    " or network_work or retry_priorities or uplink_devices or watches_half_broken"
+    " or retry_priorities or uplink_devices or watches_half_broken"
 )
 
 # fmt: off
@@ -62,10 +62,11 @@ SLOW = Piece("slow", "the tests marked slow that need no lab",
 CORE = (
     Piece("deployment", "bare hosts to a failover: plan, consent, a killed run, a second run",
           _MAIN_JOB, _BARE),
-    Piece("failures", "a host loses storage or power, also during network work; notifications",
-          live(notifications=["delivers_a_test", "power_cut"], host_failures=REST, promises=REST,
-               network_work=REST),
+    Piece("failures", "a host loses storage or power; notifications",
+          live(notifications=["delivers_a_test", "power_cut"], host_failures=REST, promises=REST),
           _DEMO),
+    Piece("network", "an outage of the whole network costs nothing; a waiting host is fenced",
+          live(network_wait=REST), Site(pillars.on_both_filesystems(3), kernel="compiled")),
     Piece("hosts", "maintenance with permission; a rolling patch and a reboot with live migration",
           live(disk_names=REST, maintenance=["a_paused_vm", "is_switched_off"], real_updates=REST,
                reboot=REST), _LINUX),
@@ -125,7 +126,8 @@ FURTHER = (
                check_filesystem=REST, storage_growth=REST, rename=REST), _AGEING, then=[
         Part(live(one_of_two=REST), Site(pillars.lived_in(2, linux=True), nodes=2)),
         Part(live(nodes=REST), Site(pillars.lived_in(2, slots=5), nodes=5)),
-        Part(live(qdevice=REST, small=REST), Site(pillars.lived_in(2, slots=2))),
+        Part(live(network_wait=["two_hosts"], qdevice=REST, small=REST),
+             Site(pillars.lived_in(2, slots=2))),
         Part(live(watchdog=REST, killed=["two_values"], diskless=["watchdogs_alone"]),
              Site(pillars.cluster(3, pillars.DISKLESS))),
         Part(live(diskless=["qdevice"]), Site(pillars.diskless_pair(), deployed=False)),
@@ -155,8 +157,8 @@ FURTHER = (
     Piece("losses", "slow guests; each kind of storage fails, hangs and stalls; a lost network",
           live(slow_guests=REST, storage_loss=REST),
           Site(pillars.on_storage(pillars.DISK_OF), mem="1536M"), then=[
-        Part(live(network_loss=["outage", "announced", "the_drill"]),
-             Site(pillars.on_both_filesystems(3), kernel="compiled")),
+        Part(live(network_loss=["outage", "announced"]),
+             Site(pillars.on_both_filesystems(3))),
         Part(live(write_errors=REST), Site(pillars.without_serial_logs(), nodes=2)),
     ]),
 

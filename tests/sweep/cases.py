@@ -13,7 +13,6 @@ from typing import NamedTuple
 
 import yaml
 
-from kvmha.stack.agents.scripts import script
 from kvmha.stack.pillar import load
 from lab.model import CHECKOUT
 from tests.support.real.simulated import Simulated
@@ -73,8 +72,6 @@ class Sweep:
         argv, env = [sys.executable, "-c", _PRINT_FILES], {"PYTHONPATH": library}
         printed = subprocess.check_output(argv, env=env, input=json.dumps(checked), text=True)
         self.files: dict[str, str] = json.loads(printed)
-        if not commit:
-            self.files["/usr/local/sbin/kvmha-network-work"] = script("kvmha-network-work")
         cluster = Simulated(load(pillar), folder)
         cluster.happens()
         varying = r' (cib-last-written|last-rc-change|last-run|execution-date)="[^"]*"'

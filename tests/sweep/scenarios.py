@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import os
 from collections.abc import Callable
 from functools import partial
@@ -447,33 +446,6 @@ def about(host: Host, agent: str) -> None:
 
 
 # -- Services --------------------------------------------------------------------------------------
-
-
-@scenario()
-def network_work(host: Host) -> None:
-    """The cluster has no SBD: the contract test has the guard."""
-    normal = {"totem.consensus": "4000"}
-    keys, tokens = dict(normal), itertools.count()
-
-    def cmapctl(call: Call) -> Answer:
-        if key := call.option("-s"):
-            keys[key] = call.args[-1]
-        elif key := call.option("-d"):
-            del keys[key]
-        shown = keys | {"runtime.config.totem.consensus": keys.get("totem.consensus", "3600")}
-        if call.option("-m"):
-            shown = {"stats.srp.orf_token_rx": str(next(tokens)), "stats.srp.memb_join_tx": "2"}
-        return Answer("" if key else "".join(f"{k} (u32) = {it}\n" for k, it in shown.items()))
-
-    no_corosync = Answer("", 1, "Failed to initialize the cmap API. Error CS_ERR_LIBRARY\n")
-    host.machine.stand_in("corosync-cmapctl", cmapctl, no_corosync)
-    host.machine.stand_in("stonith_admin", Answer("<fence_history/>\n"))
-    write(f"{state.RUN}/network-work", f"{host.machine.now + 2:.0f}\n")
-    host.begin_fault()
-    pid = host.launch("kvmha-network-work", "hold", "8000")
-    has_ended = partial(host.machine.wait, 10, lambda: pid in host.machine.ended)
-    host.protects("the announced work ends", has_ended, 40)
-    host.expect(keys == normal, "corosync's timeouts are not restored")
 
 
 @scenario(boot_cluster="cluster", boot_san="san")

@@ -12,7 +12,6 @@ import pytest
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
-from kvmha.stack.agents.state import AWAITED
 from kvmha.stack.host import boot
 from kvmha.stack.host.desired_boot import HOLD, MOUNT, PROGRAM, UNITS
 from kvmha.stack.pacemaker.cib import document, merge
@@ -111,15 +110,6 @@ def test_it_needs_as_many_disks_as_sbd(host, disks, waits):
 def test_it_waits_for_an_address(host):
     host.write("etc/corosync/corosync.conf", "\tring0_addr: 192.0.2.9\n")
     assert "address" in host.check()
-
-
-def test_after_a_crash_during_network_work_it_stays_out_while_the_others_wait(host):
-    host.write(f".{AWAITED}", "360\n")
-    host.write("proc/uptime", "359.00 0.00\n")
-    assert "announced network work" in host.check()
-    host.write("proc/uptime", "360.00 0.00\n")
-    assert not host.check()
-    assert not files.below(host.root, AWAITED).exists()
 
 
 def test_a_data_disk_holds_the_start_up_only_while_it_hangs(host):

@@ -342,7 +342,8 @@ class CorosyncSettings:
     expected_votes: int
     two_node: bool
     two_node_in_file: bool
-    network_work: bool = False  # is announced, and the consensus timeout is long
+    network_work: bool = False  # is announced on this host
+    unanswered_pings: tuple[str, ...] = ()  # members that corosync reaches, and pings do not
 
 
 @immutable

@@ -52,11 +52,17 @@ def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 def _network_work(snapshot: Snapshot) -> Iterator[Problem]:
     running = {node: it.corosync_settings for node, it in snapshot.each(Settings).items()}
     if any(it and it.network_work for it in running.values()):
-        text = "network work is announced, so a failover is slow"
+        text = "network work is announced, so a host that is cut off is fenced late"
         if lacking := ", ".join(node for node, it in running.items() if it and not it.network_work):
-            text += f"; not protected: {lacking}"
+            text += f"; not announced on {lacking}"
         hint = "when the work is done: salt-run kvmha.network_work end=True"
         yield Problem("", text, hint, "NETWORK_WORK")
+    for node, it in running.items():
+        if it and it.unanswered_pings:
+            names = ", ".join(it.unanswered_pings)
+            text = f"gets no answer to pings from {names}, so a loss of the network resets hosts"
+            hint = "allow ICMP echo between the hosts' cluster addresses"
+            yield Problem(node, text, hint, "PINGS_DROPPED")
 
 
 def _membership(spec: ClusterSpec, corosync: CorosyncSettings) -> Iterator[str]:

@@ -22,6 +22,7 @@ from kvmha.stack.monitoring.desired import METRICS
 from kvmha.stack.notifications.desired import SETTINGS, UNIT
 from kvmha.stack.notifications.state_file import for_status
 from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.services import network_wait
 from kvmha.stack.vm_backup.desired import TIMER as BACKUPS
 
 LOG = Path(pacemaker.LOG)
@@ -46,6 +47,8 @@ def events(_look: Look) -> Events:
 def failed_units(runner: Runner, root: Path = Path("/")) -> dict[str, str]:
     """Return unit -> fault, among the units that are deployed; with at most one program."""
     is_permanent = {UNIT: True} if files.below(root, SETTINGS).exists() else {}
+    if files.below(root, network_wait.PATH).exists():
+        is_permanent[network_wait.UNIT] = True
     for timer in (METRICS, BACKUPS):
         if files.below(root, timer.timer_path).exists():
             is_permanent |= {timer.unit: True, f"{timer.name}.service": False}

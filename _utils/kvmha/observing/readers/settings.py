@@ -8,14 +8,14 @@ from kvmha.core.unknown import Unknown
 from kvmha.observing.facts.aspects import CorosyncSettings, Crm, Settings
 from kvmha.observing.facts.cib_settings import of_cib
 from kvmha.observing.readers.look import Look
-from kvmha.stack.corosync import corosync
+from kvmha.stack.corosync import corosync, network_marks
 from kvmha.stack.corosync import format_cmap as corosync_cmap
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.host import format_sysconfig as sysconfig
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker.live_cib import require_cib
 
-_CMAP = ("totem.token", "totem.consensus", corosync_cmap.NORMAL, "quorum.", "runtime.votequorum.")
+_CMAP = ("totem.token", "totem.consensus", "quorum.", "runtime.votequorum.")
 
 
 def settings(look: Look, crm: Crm | Unknown) -> Settings | Unknown:
@@ -39,7 +39,8 @@ def of_corosync(running: dict[str, str], in_file: dict[str, str]) -> CorosyncSet
         int(running.get("runtime.votequorum.ev_barrier", 0)),
         running.get("runtime.votequorum.two_node") == "1",
         in_file.get("two_node") == "1",
-        corosync_cmap.NORMAL in running,
+        network_marks.announced_seconds() > 0,
+        network_marks.unanswered(),
     )
 
 

@@ -13,7 +13,7 @@ from kvmha.core.values import ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import EVERYWHERE, NETWORK_LOSS, DrillStep, selector
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync import desired_network_wait, quorum
 from kvmha.stack.corosync.quorum import Before, Cut, Graph, Outcome, Rules
 
 CUTS, LOST, MAYBE, NOTHING = "cuts", "lost", "maybe lost", "nothing"
@@ -160,10 +160,15 @@ def outcomes(rules: Rules, standing: Standing) -> tuple[Outcome, ...]:
 
 
 def _cuts(step: DrillStep, node: str, peers: tuple[str, ...], spec: ClusterSpec) -> tuple[Cut, ...]:
-    """Return the pairs of nodes that ``step`` disconnects; none if they keep another link."""
+    """Return the pairs of nodes that ``step`` disconnects.
+
+    There are none if they keep another link, or if corosync waits until the step is over.
+    """
     names = [member.name for member in spec.nodes]
     if step.fault == NETWORK_LOSS:
-        return tuple(permutations(names, 2))
+        is_short = (step.wait or ZERO) <= desired_network_wait.OUTAGE
+        is_waited_out = is_short and not desired_network_wait.obstacle(spec)
+        return () if is_waited_out else tuple(permutations(names, 2))
     if step.fault == "cut":
         others = peers
     elif step.fault in ("isolate", "link_down"):

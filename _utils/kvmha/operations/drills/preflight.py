@@ -151,12 +151,16 @@ def text(setting: Setting, snapshot: Snapshot) -> list[str]:
         if plan.action and plan.action.fault in actions.STORAGE_LOSS:
             seconds = setting.timing.deadline(plan.action)
             lines.append(f"   required: the affected VMs run elsewhere within {seconds:.0f} s")
-        if plan.step.fault == NETWORK_LOSS:
-            lines.append(f"   required: all VMs run within {RECOVERY:.0f} s of its return")
+        if plan.action and plan.step.fault == NETWORK_LOSS:
+            recovery = f"all VMs run within {RECOVERY:.0f} s of its return"
+            unharmed = "no host is reset, and no VM restarts"
+            lines.append(f"   required: {recovery if plan.action.cuts else unharmed}")
     limits = setting.timing
+    may_wait = limits.network_wait and any(plan.action and plan.action.cuts for plan in steps)
+    more = f" and {limits.network_wait:.0f} s more after a cut" if may_wait else ""
     lines.append(
-        f"timeouts: {limits.step:.0f} s per step, {limits.heal:.0f} s for healing; every node "
-        "heals itself if the master fails"
+        f"timeouts: {limits.step:.0f} s per step{more}, {limits.heal:.0f} s for healing; every "
+        "node heals itself if the master fails"
     )
     return lines
 

@@ -66,7 +66,7 @@ SHIPPED: tuple[Drill, ...] = (
     ),
     _single_fault(
         "lose_network",
-        "When the network returns to all hosts, none is reset twice, and all VMs run in time.",
+        "An outage of the whole network resets no host; without SBD disks, none twice.",
         DrillStep(name="lose the network", fault=NETWORK_LOSS),
         needs=("vm",),
     ),

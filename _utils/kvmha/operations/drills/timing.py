@@ -22,6 +22,7 @@ from kvmha.observing.facts import timeline
 from kvmha.observing.facts.timeline import Sample
 from kvmha.operations.drills.actions import CUTS, LOST, NOTHING, STORAGE_LOSS, Action
 from kvmha.operations.drills.record import Absence
+from kvmha.stack.corosync.desired_network_wait import WAIT, obstacle
 
 _BUSY = 30  # seconds that a busy host may need in addition to all timeouts
 # Faults that lose no node, and that a resource's monitor detects.
@@ -47,7 +48,8 @@ class Timing:
 
     ``steady`` is the number of snapshots in a row that must match a predicted outcome.
     ``storage_loss`` is the storage timeout; ``storage_failover`` is the time from the loss of a
-    disk until its VMs must run elsewhere.
+    disk until its VMs must run elsewhere. ``network_wait`` is how long corosync waits after a cut
+    that leaves no majority.
     """
 
     interval: float
@@ -60,6 +62,7 @@ class Timing:
     stop: float
     storage_loss: float
     storage_failover: float
+    network_wait: float = 0.0
 
     def patience(self, action: Action | None, healed: Sequence[Action] = ()) -> float:
         """Return the seconds that a step needs to show its effect.
@@ -92,6 +95,12 @@ class Timing:
 
     def limit(self, step: DrillStep, action: Action | None, healed: Sequence[Action] = ()) -> float:
         """Return the seconds that the cluster has to reach a predicted state after ``step``."""
+        delay = self.network_wait if action and action.effect == CUTS else 0.0
+        return delay + self._undelayed_limit(step, action, healed)
+
+    def _undelayed_limit(
+        self, step: DrillStep, action: Action | None, healed: Sequence[Action]
+    ) -> float:
         patience, wait = self.patience(action, healed), (step.wait or ZERO).total_seconds()
         if action is None:
             return patience + (wait or (self.heal if step.heal else self.step))
@@ -132,6 +141,7 @@ def timing_of(spec: ClusterSpec, *, fencing: bool) -> Timing:
         stop=2 * stop + 4 * _BUSY,
         storage_loss=storage_loss,
         storage_failover=storage_loss + max(_RESTART, detection + fixed + _BUSY),
+        network_wait=0.0 if obstacle(spec) else WAIT.total_seconds(),
     )
 
 

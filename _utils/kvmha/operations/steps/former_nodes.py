@@ -31,7 +31,7 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib.address import address
 from kvmha.stack.resources.transition.transition import plain, transition
-from kvmha.stack.services import cluster_services
+from kvmha.stack.services import cluster_services, network_wait
 from kvmha.stack.vm_backup.desired import DIRECTORY_ERROR
 from kvmha.stack.vm_backup.desired import TIMER as BACKUPS
 from kvmha.stack.vms.libvirt import desired_migration, migration_setup
@@ -128,11 +128,12 @@ def leave(runner: Runner, name: str, migration_user: str = "") -> None:
 
 
 def remove_own_services(runner: Runner, root: Path = Path("/")) -> None:
-    """Stop and delete kvmha's timers and notification service, then the code that they run."""
+    """Stop and delete kvmha's timers and services, then the code that they run."""
     for timer in (METRICS, BACKUPS):
         host_timer.remove(runner, timer, root)
     files.remove(files.below(root, DIRECTORY_ERROR))
     notifications.remove(runner, root)
+    network_wait.remove(runner, root)
     runtime.remove(root)
 
 

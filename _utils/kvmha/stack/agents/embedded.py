@@ -1544,26 +1544,12 @@ lacks_address() { # of every link. If that is unknown, as with a host name, coro
     [[ $addresses ]]
 }
 
-# After a crash during announced network work, the others wait long before they fence this host.
-# If it joined meanwhile, they would reset it a second time.
-is_awaited() {
-    local seconds
-    read -r seconds 2> /dev/null < "$root$AWAITED" || return
-    if [[ $seconds =~ ^[1-9][0-9]*$ ]] && is_before "$seconds"; then return 0; fi
-    remove_files "$root$AWAITED"
-    return 1
-}
-
 # A data disk that is absent or fails holds nothing up: other VMs can run, and the host's vote
 # counts. On one that hangs, a start could not be undone, and Pacemaker would fence the host.
 find_obstacle() { # sets `obstacle`
     local disk readable=0 missing=() hanging=()
     obstacle=''
     if [[ $(is_active corosync) == yes ]]; then return; fi
-    if is_awaited; then
-        obstacle="this host's fencing, which announced network work delays"
-        return
-    fi
     if lacks_address; then
         obstacle="this host's address in the cluster network"
         return
@@ -1733,201 +1719,6 @@ esac
 exit 0
 """
 
-SOURCES["kvmha-network-work"] = r"""#!/bin/bash
-# Usage: kvmha-network-work hold MILLISECONDS [SBD_DISK...]
-# Keeps the consensus timeout of the running corosync that long until the uptime in the file
-# /run/kvmha/network-work, then restores it and exits. To end it early, delete that file.
-# All state is in corosync's map and sbd's processes, so a restart continues. See ADR 88.
-source prelude.sh
-readonly long_timeout=$2 disks=("${@:3}")
-readonly NORMAL=totem.kvmha_normal # consensus=VALUE, without a value where corosync derives it
-readonly OLD_COUNTERS=runtime.totem.pg.mrp.srp. # of corosync 2
-readonly PATIENCE=3 # seconds for a read of a disk, as in sbd
-declare -A map readers join_counts
-
-# -- corosync ------------------------------------------------------------------------------------
-
-read_map() { # arguments of corosync-cmapctl; adds the keys to `map`
-    local line output
-    capture call corosync-cmapctl "$@" || return
-    local IFS=$'\n'
-    for line in $output; do
-        if [[ $line =~ ^([^ ]+)\ \([a-z0-9]+\)\ =\ (.*) ]]; then
-            map[${BASH_REMATCH[1]}]=${BASH_REMATCH[2]}
-        fi
-    done
-}
-
-read_corosync() {
-    map=()
-    read_map totem. runtime.{config.totem.consensus,members.} ${OLD_COUNTERS}orf_token_rx || return
-    [[ ${map[runtime.config.totem.consensus]} ]]
-}
-
-is_long() { [[ ${map[runtime.config.totem.consensus]} == "$long_timeout" ]]; }
-
-lengthen() {
-    if [[ ! ${map[$NORMAL]} ]]; then
-        local normal=${map[totem.consensus]}
-        if is_long; then normal=''; fi # a reload has come between our two writes
-        call corosync-cmapctl -s $NORMAL str "consensus=$normal" || return
-    fi
-    if ! is_long; then call corosync-cmapctl -s totem.consensus u32 "$long_timeout"; fi
-}
-
-shorten() {
-    local normal=${map[$NORMAL]#consensus=}
-    if [[ $normal ]]; then
-        call corosync-cmapctl -s totem.consensus u32 "$normal" || return
-    elif is_long; then
-        call corosync-cmapctl -d totem.consensus || return
-    fi
-    if [[ ${map[$NORMAL]} ]]; then call corosync-cmapctl -d $NORMAL; fi
-}
-
-# A member that has left and joined in one step has stopped waiting before this host. DLM ends its
-# corosync at once, so its fencing is not yet pending when the next wait begins.
-member_has_merged() {
-    local now key
-    read_uptime
-    for key in "${!map[@]}"; do
-        if [[ $key != runtime.members.*.join_count ]]; then continue; fi
-        if [[ ${join_counts[$key]:-${map[$key]}} != "${map[$key]}" ]]; then merged=$now; fi
-        join_counts[$key]=''
-        if [[ ${map[${key%.*}.status]} == joined ]]; then join_counts[$key]=${map[$key]}; fi
-    done
-    [[ $merged ]] && ((now < merged + 60))
-}
-
-# Succeeds if the token has come by since the first call after `hold`, and corosync has sent no
-# join message. It sends these throughout a wait for consensus.
-ring_runs() {
-    local prefix=stats.srp.
-    if [[ ${map[${OLD_COUNTERS}orf_token_rx]} ]]; then
-        prefix=$OLD_COUNTERS
-        pause 2 && read_map $prefix || return # they are copied there every 1.5 s
-    else
-        read_map -m stats $prefix || return
-    fi
-    local tokens=${map[${prefix}orf_token_rx]} joins=${map[${prefix}memb_join_tx]}
-    if [[ $joins != "$joins_then" ]]; then tokens_then=$tokens joins_then=$joins; fi
-    [[ $tokens != "$tokens_then" ]]
-}
-
-await_token() {
-    local now
-    read_uptime
-    until ring_runs; do
-        if ! is_before $((now + PATIENCE + 2)); then return 1; fi
-        pause 0.3
-    done
-}
-
-# -- SBD -----------------------------------------------------------------------------------------
-
-reads() { [[ $(dd if="$1" of=/dev/null bs=4096 count=1 iflag=direct 2>&1) == '1+0 '* ]]; }
-
-# sbd needs one of two disks, or two of three. A read that hangs cannot be killed, so each disk
-# has one reader at a time.
-disks_are_lost() {
-    local now disk readable=0 asked=()
-    for disk in "${disks[@]}"; do
-        if is_alive "${readers[$disk]}"; then continue; fi
-        reads "$disk" &
-        readers[$disk]=$! asked+=("$disk")
-    done
-    read_uptime
-    for disk in "${asked[@]}"; do
-        while is_alive "${readers[$disk]}" && is_before $((now + PATIENCE)); do pause 0.2; done
-        if ! is_alive "${readers[$disk]}" && wait "${readers[$disk]}"; then ((++readable)); fi
-    done
-    ((2 * readable < ${#disks[@]}))
-}
-
-find_watchers() { # sets `watchers` to sbd's, and `cluster_watcher` to the ID of that for corosync
-    local output
-    capture call pgrep --uid 0 --list-full --full '^sbd: watcher: '
-    if (($? > 1)); then return 1; fi
-    watchers=$output cluster_watcher=''
-    if [[ $watchers =~ ([0-9]+)\ sbd:\ watcher:\ Cluster ]]; then
-        cluster_watcher=${BASH_REMATCH[1]}
-    fi
-}
-
-# Without its disks, sbd feeds the watchdog while the host reports quorum, and a waiting host does.
-# With its watcher of corosync stopped, sbd needs the disks, whatever becomes of this program.
-arm_guard() {
-    find_watchers || return
-    if [[ ! $watchers && ${#disks[@]} == 0 ]]; then return 0; fi # the cluster has no SBD
-    if [[ $watchers != *' - slot: '* || ! $cluster_watcher ]]; then return 1; fi
-    kill -STOP "$cluster_watcher"
-}
-
-release_guard() {
-    find_watchers || return
-    if [[ $cluster_watcher ]]; then kill -CONT "$cluster_watcher"; fi
-}
-
-# -- The announcement ----------------------------------------------------------------------------
-
-is_announced() {
-    local end
-    read -r end 2> /dev/null < "$run/network-work"
-    [[ $end =~ ^[1-9][0-9]*$ ]] && is_before "$end"
-}
-
-hold() {
-    joins_then=''
-    lengthen
-    if [[ ! -e $KVMHA_ROOT$AWAITED ]]; then # kvmha-boot reads it after a crash
-        write_file "$KVMHA_ROOT$AWAITED" $((long_timeout / 1000)) && call sync "$KVMHA_ROOT$AWAITED"
-    fi
-}
-
-# Succeeds when all is normal. A wait that has begun keeps its length, so the guard stays until
-# corosync is seen not to wait.
-restore() {
-    shorten || return
-    ring_runs || return
-    release_guard || return
-    remove_files "$KVMHA_ROOT$AWAITED"
-}
-
-suspend() { # reason
-    restore
-    enter suspended "the timeout is normal, because $1"
-}
-
-if [[ $action != hold || ! $long_timeout =~ ^[1-9][0-9]*$ ]]; then
-    echo "this program is started by: salt-run kvmha.network_work" >&2
-    exit 2
-fi
-lift_deadline
-while true; do
-    if ! read_corosync; then
-        enter waiting "corosync does not respond"
-    elif ! is_announced; then
-        enter restoring "the announcement has ended"
-        if restore; then break; fi
-    elif disks_are_lost; then
-        if is_long && ! await_token; then
-            enter endangered "the SBD disks are lost; if the network is too, sbd resets this host"
-        else
-            suspend "this host cannot read its SBD disks"
-        fi
-    elif member_has_merged || [[ $(fencing_is_pending) == yes ]]; then
-        suspend "a host is being fenced, and nobody should wait for it"
-    elif arm_guard; then
-        enter holding "the consensus timeout is $long_timeout ms"
-        hold
-    else
-        suspend "sbd does not watch both a disk and corosync"
-    fi
-    pause 1
-done
-enter ended "the consensus timeout is normal"
-"""
-
 SOURCES["lvmlockd"] = r"""#!/bin/bash
 # Runs lvmlockd with ocf:heartbeat:lvmlockd, whose stop fails while a volume is locked here: the
 # host would be fenced. A restore or a deployment activates volumes that have no resource yet, and
@@ -2037,7 +1828,6 @@ esac
 SOURCES["names.sh"] = r"""# Generated by scripts/generate from _utils/kvmha/stack/agents/state.py.
 readonly JOURNAL_TAG=kvmha-agent
 readonly RUN=/run/kvmha
-readonly AWAITED=/var/lib/kvmha/awaited
 readonly KEEP=kvmha-keep-
 readonly ARRIVING=arriving
 readonly PROGRESS=kvmha-progress-
@@ -4880,10 +4670,10 @@ storage_has_stalled() {
     return 1
 }
 
-# While DLM recovers, and during announced network work with its last outage.
+# While DLM recovers, and while the hosts wait for their network, until DLM has reconnected.
 locks_may_stall() {
-    local end file status aftermath=480 # seconds: the long consensus timeout, and DLM's reconnection
-    if read -r end < "$run/network-work" && is_before $((end + aftermath)); then return 0; fi
+    local end file status
+    if read -r end < "$run/network-stall" && is_before "$end"; then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi
     done

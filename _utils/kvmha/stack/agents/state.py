@@ -4,7 +4,6 @@ from __future__ import annotations
 
 JOURNAL_TAG = "kvmha-agent"
 RUN = "/run/kvmha"
-AWAITED = "/var/lib/kvmha/awaited"  # seconds that the others would wait for this host; see ADR 88
 
 # ``agents/names.sh`` gets each text constant of this file. One that ends with a dash is a prefix.
 KEEP, ARRIVING = "kvmha-keep-", "arriving"

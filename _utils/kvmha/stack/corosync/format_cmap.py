@@ -10,7 +10,7 @@ from kvmha.stack.corosync.format_conf import Entry, Section
 
 # What corosync.conf says of the membership and of the daemon itself.
 KEYS = ("totem.", "nodelist.", "quorum.", "system.")
-NORMAL = "totem.kvmha_normal"  # during announced network work: see agents/kvmha-network-work
+NORMAL = "totem.kvmha_normal"  # while kvmha-network-wait has lengthened the consensus timeout
 _LINE = re.compile(r"^(\S+) \(\w+\) = (.*)$", re.MULTILINE)
 _SECTION = re.compile(r"(\w*[a-z]\w*)\.(?:(\d+)\.)?")  # totem.interface.0.
 
@@ -20,8 +20,8 @@ def values(text: str) -> dict[str, str]:
     return dict(_LINE.findall(text))
 
 
-def without_network_work(current: Mapping[str, str]) -> dict[str, str]:
-    """Return ``values`` with the timeout that returns after announced network work."""
+def with_normal_timeout(current: Mapping[str, str]) -> dict[str, str]:
+    """Return ``values`` with the consensus timeout that returns after a wait for the network."""
     pairs = (pair.partition("=") for pair in current.get(NORMAL, "").split())
     normal = {f"totem.{key}": value for key, _, value in pairs} | {NORMAL: ""}
     return {key: value for key, value in {**current, **normal}.items() if normal.get(key) != ""}
@@ -31,7 +31,7 @@ def parse(text: str) -> Section:
     """Return the map as the corosync.conf that would say it."""
     root = Section()
     known = {"": root}
-    for path, value in without_network_work(values(text)).items():
+    for path, value in with_normal_timeout(values(text)).items():
         prefix, dot, key = path.rpartition(".")
         _section_at(known, f"{prefix}{dot}").items.append(Entry(key, value))
     return root

@@ -7,6 +7,7 @@ from kvmha.stack.fencing.start_delay import start_delay
 from kvmha.stack.handlers import Handler, StepContext
 from kvmha.stack.host import boot, host, services
 from kvmha.stack.host.services import Unit
+from kvmha.stack.services import network_wait
 from kvmha.stack.storage import dlm
 from kvmha.stack.vms.libvirt import daemons, outside_guests
 
@@ -18,29 +19,32 @@ class Services(Handler):
         return Plan.joined(self._parts())
 
     def apply(self, expect: str | None) -> Plan:
-        runner, (links, at_boot, units) = self.here.runner, self._parts()
-        todo = Plan.joined([links, at_boot, units])
+        runner, parts = self.here.runner, self._parts()
+        todo, (links, at_boot, wait, units) = Plan.joined(parts), parts
         todo.refuse_stale(expect)
         dlm.apply(links)
         if at_boot:
             boot.install(runner)
+        if wait:
+            network_wait.apply(runner, self.here.cluster)
         boot.require_startable()
         is_new = bool(units and self.here.deployment.get("new")) and not host.was_node()
         with start_delay(runner, skip=is_new):  # a cluster that has never run fences nobody
             services.apply(runner, units)
         return todo
 
-    def _parts(self) -> tuple[Plan, Plan, Plan]:
-        """Return the three plans that make up this step.
+    def _parts(self) -> tuple[Plan, Plan, Plan, Plan]:
+        """Return the four plans that make up this step.
 
         The first creates the symlink through which ``dlm_stonith`` finds Pacemaker's library. The
-        second sets up how the cluster starts at boot. The third enables, starts or disables systemd
-        units.
+        second sets up how the cluster starts at boot. The third installs the service that waits
+        out a lost network. The fourth enables, starts or disables systemd units.
         """
         cluster = self.here.cluster
         links = dlm.plan() if cluster.storage.uses_dlm else Plan()
         at_boot = Plan() if "services" in cluster.as_found else boot.plan()
-        return links, at_boot, plan_units(self.here)
+        wait = network_wait.plan(self.here.runner, cluster)
+        return links, at_boot, wait, plan_units(self.here)
 
 
 def plan_units(here: StepContext) -> Plan:

@@ -37,9 +37,8 @@ def plan(runner: Runner, service: Service, root: Path) -> Plan:
     ]
     unit = f"{service.name}.service"
     is_permanent = unit == service.unit
-    (state,) = services.properties(runner, [unit], desired_runtime.PROPERTIES)
-    fault = desired_runtime.fault(state, time.monotonic(), is_permanent=is_permanent)
-    if changes or files.read(_receipt(service.name, root)) != _digest() or (fault and is_permanent):
+    fault = _fault(runner, service)
+    if changes or not _has_started(service, root) or (fault and is_permanent):
         text = "check that it starts without Salt, and run it with this code"
         changes.append(Change(Action.RUN, f"service:{unit}.check", None, text))
     elif fault:
@@ -48,6 +47,11 @@ def plan(runner: Runner, service: Service, root: Path) -> Plan:
             Change(Action.RUN, f"service:{service.name}{desired_runtime.RESET}", None, text)
         )
     return Plan(tuple(changes), _digest())
+
+
+def runs_this_code(runner: Runner, service: Service, root: Path) -> bool:
+    """Return True if ``service`` has started with this code, and has not failed since."""
+    return _has_started(service, root) and not _fault(runner, service)
 
 
 def apply(runner: Runner, service: Service, root: Path) -> None:
@@ -84,6 +88,16 @@ def remove(root: Path) -> None:
     """Delete the command, the launcher and the library's copy."""
     files.remove(files.below(root, COMMAND))
     files.remove_folder(files.below(root, FOLDER))
+
+
+def _has_started(service: Service, root: Path) -> bool:
+    return files.read(_receipt(service.name, root)) == _digest()
+
+
+def _fault(runner: Runner, service: Service) -> str:
+    unit = f"{service.name}.service"
+    (state,) = services.properties(runner, [unit], desired_runtime.PROPERTIES)
+    return desired_runtime.fault(state, time.monotonic(), is_permanent=unit == service.unit)
 
 
 def _prove(runner: Runner, service: Service, root: Path) -> None:

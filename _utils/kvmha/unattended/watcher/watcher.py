@@ -8,12 +8,10 @@ from __future__ import annotations
 import logging
 import os
 import re
-import socket
 import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import NoReturn
@@ -35,7 +33,7 @@ from kvmha.stack.notifications.state import BATTERY, State
 from kvmha.stack.notifications.state_file import STATE, read_state
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING, ClusterState
-from kvmha.unattended import poweroff_request
+from kvmha.unattended import poweroff_request, systemd
 from kvmha.unattended.watcher import backups, boot, guest_checks, pauses, space, uplinks
 from kvmha.unattended.watcher.care import Care
 from kvmha.unattended.watcher.delivery import Courier
@@ -245,20 +243,13 @@ def _repeat(step: Callable[[], None], seconds: float) -> NoReturn:
         pause(seconds)
 
 
-def _feed_watchdog(address: str) -> None:
-    """Send a keep-alive to systemd, which restarts a watcher that hangs: see sd_notify(3)."""
-    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
-        path = f"\0{address[1:]}" if address.startswith("@") else address
-        systemd.sendto(b"WATCHDOG=1", socket.MSG_DONTWAIT, path)
-
-
 def main(root: Path) -> NoReturn:
     """Run the service. Delivery and daemon repair run in threads, so that they delay no check."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     courier = Courier(root)
     delivery = (lambda: courier.deliver(time.monotonic()), _DELIVER)
     threading.Thread(target=_repeat, args=delivery, daemon=True).start()
-    sources, systemd = SOURCES, os.environ.pop("NOTIFY_SOCKET", "")
+    sources, feed_watchdog = SOURCES, systemd.watchdog()
     if files.below(root, "/run/systemd/system").exists():
         host = Host(Care(Runner(), root))
         sources += (host.sickness, host.space)
@@ -269,8 +260,7 @@ def main(root: Path) -> NoReturn:
     threading.Thread(target=_repeat, args=keeping, daemon=True).start()
 
     def watch() -> None:
-        if systemd:
-            _feed_watchdog(systemd)
+        feed_watchdog()
         watcher.watch()
 
     _repeat(watch, _LOOK)

@@ -127,7 +127,8 @@ class Cluster:
     def inject_everywhere(self, fault, seconds):
         self.done.append(fault)
         if fault == "isolate":
-            self.cuts |= set(permutations(self.names, 2))
+            if "does not wait" in self.wrong:
+                self.cuts |= set(permutations(self.names, 2))
             return {}
         reached = self.names[1:] if "one is late" in self.wrong else self.names
         self.sick |= dict.fromkeys(reached, (fault, self.time))

@@ -8,6 +8,7 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.serialize import from_dict, to_dict
+from kvmha.core.values import MINUTE
 from kvmha.model.drills import Drill, DrillStep
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.operations.drills import actions, expectations, scenarios
@@ -89,10 +90,19 @@ def test_lost_link_that_stops_storage_fails_its_drill(drill):
     ("wrong", "why"),
     [("second reset", "ha-host3 was reset 2 times"), ("slow boot", "after 300 s, no partition")],
 )
-def test_costly_return_of_the_network_fails_its_drill(drill, wrong, why):
-    record, _ = drill("lose_network", wrong={wrong})
+def test_costly_return_after_a_long_outage_fails_its_drill(drill, spec, wrong, why):
+    short = scenarios.all_of(spec)["lose_network"]
+    baseline, outage, heal = short.steps
+    steps = (baseline, dataclasses.replace(outage, wait=5 * MINUTE), heal)
+    record, _ = drill(dataclasses.replace(short, steps=steps), wrong={wrong, "does not wait"})
     assert record.verdict == "failed"
     assert why in record.steps[-1].why[0]
+
+
+def test_a_cluster_that_does_not_wait_out_a_short_outage_fails_its_drill(drill):
+    record, _ = drill("lose_network", wrong={"does not wait"})
+    assert record.verdict == "failed"
+    assert record.steps[1].verdict == "not predicted"
 
 
 def test_partition3_shows_the_three_cuts(drill):

@@ -15,12 +15,14 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.fencing import LOST
 from kvmha.observing.facts.aspects import BASIC, Aspect, SbdDisks
 from kvmha.operations.cluster.network_work import on_node
-from kvmha.operations.cluster.network_work.on_node import CONSENSUS, LONGEST_OUTAGE, LONGEST_WORK
+from kvmha.operations.cluster.network_work.on_node import LONGEST_WORK
+from kvmha.stack.corosync import desired_network_wait
+from kvmha.stack.corosync.desired_network_wait import ANNOUNCED_OUTAGE, ANNOUNCED_WAIT
 
 _DEFAULT, _MINUTE = 1800, 60
 _LIMITS = (
-    f"each outage may last {LONGEST_OUTAGE // _MINUTE} minutes; a host that dies meanwhile is "
-    f"noticed only after {CONSENSUS // MINUTE} minutes"
+    f"each outage may last {ANNOUNCED_OUTAGE // MINUTE} minutes; a host that is cut off is "
+    f"fenced only after {ANNOUNCED_WAIT // MINUTE} minutes"
 )
 
 
@@ -56,10 +58,10 @@ def _members(job: Job) -> list[str]:
 
 def _obstacles(job: Job) -> Iterator[str]:
     instead = "(hint: stop the cluster for the work, with salt-run kvmha.stop)"
-    if job.cluster.fencing.diskless:
-        yield f"fencing.sbd has no disks, so an outage may reset the hosts {instead}"
-    if job.cluster.storage.ocfs2_stack == "o2cb":
-        yield f"storage.ocfs2.stack is o2cb, which resets hosts by its own timeout {instead}"
+    if danger := desired_network_wait.danger(job.cluster):
+        yield f"{danger} {instead}"
+    elif haste := desired_network_wait.haste(job.cluster):
+        yield f"{haste} (hint: raise it and deploy, or stop the cluster with salt-run kvmha.stop)"
     for name in _members(job):
         if not job.snapshot.node(name).answered:
             yield f"{name} is a member, but does not respond (hint: restart its Salt minion)"
@@ -93,7 +95,7 @@ def _plan_announcement(job: Job, seconds: int) -> Work:
     return Work(
         [JobStep(plan, _perform, if_failed="Do not begin the work: not all hosts are protected.")],
         confirm=job.cluster.cluster.name,
-        effect=f"slows failovers during the next {minutes}",
+        effect=f"delays the fencing of a host that is cut off during the next {minutes}",
         notes=[_LIMITS],
         closing=lambda: [_LIMITS, "this ends by itself, or with end=True"],
     )
@@ -117,9 +119,9 @@ def _plan_end(job: Job) -> Work:
         job.ask_each(due, on_node.end)
 
     return Work(
-        [JobStep(_change_on_each(due, "return to the normal consensus timeout"), _perform)],
+        [JobStep(_change_on_each(due, "end the announcement"), _perform)],
         confirm=job.cluster.cluster.name,
-        effect="lets an outage of the network reset hosts again",
+        effect="shortens the outage of the network that the hosts wait out",
         notes=notes,
         closing=lambda: notes,
     )

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from kvmha.core import printable
 from kvmha.core.immutable import immutable
 from kvmha.core.printable import counted
-from kvmha.core.values import SECOND
+from kvmha.core.values import MINUTE, SECOND
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import LOST, SBD
@@ -19,7 +19,7 @@ from kvmha.model.servers import HOST
 from kvmha.model.vms import Vm
 from kvmha.operations.cluster.pillar_check import dependencies, host_loss
 from kvmha.operations.plans import failover_time
-from kvmha.stack.corosync import quorum
+from kvmha.stack.corosync import desired_network_wait, quorum
 from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.resources import storage_watch, uplink_watch
@@ -250,6 +250,12 @@ def _links(spec: ClusterSpec) -> _Findings:
         yield _Finding(_SURVIVES, text)
     else:
         yield _Finding(_SURVIVES, "the loss of one cluster link")
+    if why := desired_network_wait.obstacle(spec):
+        yield _Finding(_FAILS, f"an outage of the whole network: {why}")
+    else:
+        minutes = desired_network_wait.OUTAGE // MINUTE
+        text = f"an outage of the whole network for {minutes} minutes, while the SBD disks work"
+        yield _Finding(_SURVIVES, text)
 
 
 def _evacuation(spec: ClusterSpec) -> _Findings:

@@ -1,0 +1,40 @@
+"""How long corosync waits out a loss of the whole network, and where it cannot. See ADR 88."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from kvmha.core.values import MINUTE, SECOND, duration
+
+if TYPE_CHECKING:  # the service does without the pillar's model
+    from kvmha.model.cluster import ClusterSpec
+
+OUTAGE, ANNOUNCED_OUTAGE = 3 * MINUTE, 5 * MINUTE
+# The consensus timeouts leave the links a minute to come up again.
+WAIT, ANNOUNCED_WAIT = OUTAGE + MINUTE, ANNOUNCED_OUTAGE + MINUTE
+_LEAST_TOKEN = 4 * SECOND  # the decision takes two seconds, and an idle token rests for one
+
+
+def danger(spec: ClusterSpec) -> str:
+    """Return why hosts reset themselves during an outage although corosync waits, or ""."""
+    if spec.fencing.diskless:
+        return "fencing.sbd has no disks, so an outage may reset the hosts"
+    if spec.storage.ocfs2_stack == "o2cb":
+        return "storage.ocfs2.stack is o2cb, which resets hosts by its own timeout"
+    return ""
+
+
+def haste(spec: ClusterSpec) -> str:
+    """Return why corosync may give up before the service has decided, or ""."""
+    if spec.corosync.token < _LEAST_TOKEN:
+        return f"corosync.token is below {duration(_LEAST_TOKEN)}, which leaves no time to decide"
+    return ""
+
+
+def obstacle(spec: ClusterSpec) -> str:
+    """Return why an outage that nobody has announced is not waited out, or ""."""
+    if not spec.fencing.sbd:
+        return "without SBD disks, the hosts cannot tell it from a dead host"
+    if "services" in spec.as_found:
+        return danger(spec) or "as_found has services, so the hosts lack kvmha-network-wait"
+    return danger(spec) or haste(spec)

@@ -1,0 +1,44 @@
+"""The files that the service kvmha-network-wait shares with jobs, the status and the agents."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Collection
+from pathlib import Path
+
+from kvmha.core import files
+from kvmha.stack.agents.state import RUN
+
+ANNOUNCEMENT = Path(RUN, "network-work")  # the uptime at which announced work ends
+_STALL = Path(RUN, "network-stall")  # the uptime until which guests may wait for locks
+_UNANSWERED = Path(RUN, "unanswered-pings")
+
+
+def announce(seconds: int) -> None:
+    """Announce network work on this host, from now on."""
+    files.write(ANNOUNCEMENT, f"{_uptime() + seconds}\n")
+
+
+def announced_seconds() -> int:
+    """Return how much longer network work is announced on this host; 0 if it is not."""
+    text = (files.read(ANNOUNCEMENT) or "").strip()
+    return max(int(text) - _uptime(), 0) if text.isdecimal() else 0
+
+
+def excuse_guests(seconds: int) -> None:
+    """Tell the VMs' agent that a guest which fails its check may be waiting for a lock."""
+    files.write(_STALL, f"{_uptime() + seconds}\n")
+
+
+def record_unanswered(members: Collection[str]) -> None:
+    """Store the members that corosync reaches although they answer no pings."""
+    files.write(_UNANSWERED, "".join(f"{name}\n" for name in sorted(members)))
+
+
+def unanswered() -> tuple[str, ...]:
+    """Return the members that ``record_unanswered`` has stored."""
+    return tuple((files.read(_UNANSWERED) or "").splitlines())
+
+
+def _uptime() -> int:
+    return int(time.clock_gettime(time.CLOCK_BOOTTIME))

@@ -1,0 +1,227 @@
+"""The loop of the service. Its argument is the number of SBD disks.
+
+The journal has each change between these states:
+
+* ``off``: corosync does not respond.
+* ``watching``: all members answer pings.
+* ``asking``: a member has just fallen silent, and the hosts compare their reports.
+* ``declining``: corosync drops the silent member after the normal timeouts.
+* ``waiting``: the guard is armed, and the consensus timeout is long.
+* ``restoring``: the timeout is normal again. The guard stays until corosync is seen not to wait.
+
+Timeout and guard are read from corosync and sbd, so a restarted service continues.
+"""
+
+from __future__ import annotations
+
+import logging
+import math
+import signal
+import sys
+import time
+from collections.abc import Sequence
+
+from kvmha.core.errors import KvmhaError
+from kvmha.core.runner import Runner
+from kvmha.core.values import SECOND, ZERO
+from kvmha.core.wait import pause
+from kvmha.stack.corosync import network_marks
+from kvmha.unattended import systemd
+from kvmha.unattended.network_wait import decision, guard, ring
+from kvmha.unattended.network_wait.decision import Decision, Report
+from kvmha.unattended.network_wait.pings import MISSES, Pings
+from kvmha.unattended.network_wait.reports import Exchange
+from kvmha.unattended.network_wait.ring import Member, Ring, Token
+from kvmha.unattended.network_wait.witness import Witness
+
+log = logging.getLogger(__name__)
+
+# In seconds:
+_ROUND = 0.25  # between two pings
+_CALM, _BUSY = 5.0, 1.0  # between two questions to corosync, while all answer and otherwise
+_CERTAIN = 2.0  # for which all reports must agree before an outage is remembered
+_UNSETTLED = 60.0  # after an outage, for which the hosts also wait for a single one
+_BLIND = 5.0  # of silence beside a working ring, which show that something drops pings
+_RECONNECTION = 150  # after an outage, until DLM has certainly reconnected
+_NO_WAIT = Decision(ZERO, "all members answer")
+
+
+class Service:
+    """Pings the members, and adjusts corosync's consensus timeout before the token is lost."""
+
+    def __init__(self, runner: Runner, disk_count: int) -> None:
+        self._runner, self._disk_count = runner, disk_count
+        self._pings, self._witness, self._exchange = Pings(), Witness(), Exchange(disk_count)
+        self._ring: Ring | None = None
+        self._sbd = guard.find()
+        self._next_look = 0.0
+        self._silent: list[Member] = []
+        self._blind: set[str] = set()
+        self._decision = _NO_WAIT
+        self._while_silent, self._since_shortened = Token(), Token()
+        self._outage_began = math.inf
+        self._has_seen_outage = False
+        self._unsettled_until = 0.0
+        self._logged = ""
+        self.is_armed = self._sbd.is_guarded
+        self.is_ending = False
+
+    def round(self) -> None:
+        """Ping, decide and act."""
+        self._pings.receive()
+        silent = self._silent_members()
+        is_due = silent != self._silent or time.monotonic() >= self._next_look
+        if is_due:
+            self._look()
+        self._ping()
+        before, self._decision = self._decision, self._decide()
+        self._remember_outage()
+        if before.wait != self._decision.wait and not is_due:
+            self._look()
+        elif not is_due:
+            return
+        self._act()
+
+    # --- observing -------------------------------------------------------------------------
+
+    def _look(self) -> None:
+        """Ask corosync and sbd. A member that has left cleanly is no longer missed after this."""
+        self._ring = ring.read(self._runner)
+        if self._ring and self._ring.node_count == 2:
+            self._witness.refresh(self._ring.qnetd)
+        self._note_blindness()
+        self._silent = self._silent_members()
+        is_busy = self._silent or self.is_armed or (self._ring and self._ring.is_lengthened)
+        if is_busy:
+            self._sbd = guard.find()
+        self._next_look = time.monotonic() + (_BUSY if is_busy else _CALM)
+
+    def _others(self) -> Sequence[Member]:
+        return self._ring.others if self._ring else ()
+
+    def _misses(self, member: Member) -> int:
+        return self._pings.misses(member.addresses)
+
+    def _silent_members(self) -> list[Member]:
+        audible = (member for member in self._others() if member.name not in self._blind)
+        return [member for member in audible if self._misses(member) >= MISSES]
+
+    def _note_blindness(self) -> None:
+        """Stop missing the members that corosync reaches although pings do not."""
+        blind = {it.name for it in self._others() if it.name in self._blind and self._misses(it)}
+        suspects = {it.name for it in self._silent_members() if self._misses(it) * _ROUND > _BLIND}
+        if not suspects:
+            self._while_silent = Token()
+        elif self._ring and self._while_silent.goes_round(self._runner, self._ring):
+            blind |= suspects
+        if blind != self._blind:
+            self._blind = blind
+            log.warning("members whose pings are dropped: %s", ", ".join(sorted(blind)) or "none")
+            network_marks.record_unanswered(blind)
+
+    def _ping(self) -> None:
+        """The witness is asked from a member's first miss, so its answer is known in time."""
+        addresses = [address for member in self._others() for address in member.addresses]
+        is_missing = any(self._misses(it) for it in self._others() if it.name not in self._blind)
+        self._pings.send([*addresses, *(self._witnesses() if is_missing else ())])
+
+    def _witnesses(self) -> list[str]:
+        is_pair = self._ring and self._ring.node_count == 2
+        return [self._witness.address] if is_pair and self._witness.address else []
+
+    # --- deciding --------------------------------------------------------------------------
+
+    def _decide(self) -> Decision:
+        if not self._ring or not self._silent or self.is_ending:
+            self._exchange.stop()
+            return _NO_WAIT
+        members, witnesses = 1 + len(self._ring.others), self._witnesses()
+        own = Report(
+            hears_majority=2 * (members - len(self._silent)) > members,
+            reaches_witness=bool(witnesses) and self._pings.misses(witnesses) < MISSES,
+            is_unsettled=time.monotonic() < self._unsettled_until,
+            is_announced=network_marks.announced_seconds() > 0,
+        )
+        silent = [member.name for member in self._silent]
+        if not self._disk_count and not self._sbd.is_running:
+            return decision.without_disks(own, silent)
+        if not self._sbd.slots or not self._sbd.watcher:
+            self._exchange.stop()
+            return Decision(ZERO, "sbd does not watch both a disk and corosync")
+        self._exchange.publish(self._ring.node_id, own, self._sbd.slots)
+        if (by_id := self._exchange.reports()) is None:
+            return decision.with_disks(own, silent, None)
+        reports = {it.name: by_id[it.node_id] for it in self._others() if it.node_id in by_id}
+        return decision.with_disks(own, silent, reports)
+
+    def _remember_outage(self) -> None:
+        """Stay unsettled from an outage until a minute after the last member's return."""
+        now = time.monotonic()
+        self._outage_began = min(self._outage_began, now) if self._decision.is_outage else math.inf
+        is_certain = now - self._outage_began >= _CERTAIN
+        self._has_seen_outage = bool(self._silent) and (self._has_seen_outage or is_certain)
+        if self._has_seen_outage:
+            self._unsettled_until = now + _UNSETTLED
+
+    # --- acting ----------------------------------------------------------------------------
+
+    def _act(self) -> None:
+        wait, reason = self._decision.wait, self._decision.reason
+        if not self._ring:
+            self.is_armed = self.is_armed and self._sbd.is_running
+            self._enter("off", "corosync does not respond")
+        elif wait:
+            self.is_armed, self._since_shortened = True, Token()
+            guard.arm(self._sbd)
+            ring.lengthen(self._runner, self._ring, wait)
+            self._enter("waiting", f"up to {wait // SECOND} s: {reason}")
+            network_marks.excuse_guests(wait // SECOND + _RECONNECTION)
+        elif not self._restore(self._ring):
+            self._enter("restoring", reason)
+        elif not self._silent:
+            self._enter("watching", reason)
+        elif max(map(self._misses, self._silent)) < 2 * MISSES:
+            self._enter("asking", f"no answer from {', '.join(it.name for it in self._silent)}")
+        else:
+            self._enter("declining", reason)
+
+    def _restore(self, current: Ring) -> bool:
+        """Return True once all is normal. A wait that has begun keeps its length, and its guard."""
+        if current.is_lengthened:
+            self.is_armed, self._since_shortened = True, Token()
+            ring.shorten(self._runner, current)
+            return False
+        if self.is_armed:
+            if not self._since_shortened.goes_round(self._runner, current):
+                guard.arm(self._sbd)  # sbd may have started a new watcher
+                return False
+            guard.release(self._sbd)
+            self.is_armed = False
+            network_marks.excuse_guests(_RECONNECTION)
+        return True
+
+    def _enter(self, state: str, reason: str) -> None:
+        if (line := f"[{state}] {reason}") != self._logged:
+            log.info("%s", line)
+            self._logged = line
+
+
+def main(disk_count: int) -> None:
+    """Run until SIGTERM, and then until all is normal. A kill leaves the guard armed."""
+    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    service, feed_watchdog, last_error = Service(Runner(), disk_count), systemd.watchdog(), ""
+    signal.signal(signal.SIGTERM, lambda *_: setattr(service, "is_ending", True))
+    network_marks.record_unanswered(())
+    while service.is_armed or not service.is_ending:
+        feed_watchdog()
+        try:
+            service.round()
+        except (KvmhaError, OSError) as error:
+            if str(error) != last_error:
+                log.error("%s", error)
+            last_error = str(error)
+        pause(_ROUND)
+
+
+if __name__ == "__main__":
+    main(int(sys.argv[1]))
