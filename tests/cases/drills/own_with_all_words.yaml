@@ -38,4 +38,4 @@ plan:
   - "   allowed outcome: {ha-host1, ha-host2, ha-host3} with quorum"
   - "6. heal: remove all faults"
   - "   allowed outcome: {ha-host1, ha-host2, ha-host3} with quorum"
-  - "timeouts: 858 s per step, 967 s for healing; every node heals itself if the master fails"
+  - "timeouts: 858 s per step and 240 s more after a cut, 967 s for healing; every node heals itself if the master fails"

@@ -13,4 +13,4 @@ plan:
   - "   allowed outcome: {ha-host1, ha-host3} with quorum; {ha-host2} without quorum"
   - "2. heal: remove all faults"
   - "   allowed outcome: {ha-host1, ha-host2, ha-host3} with quorum"
-  - "timeouts: 67 s per step, 967 s for healing; every node heals itself if the master fails"
+  - "timeouts: 67 s per step and 240 s more after a cut, 967 s for healing; every node heals itself if the master fails"

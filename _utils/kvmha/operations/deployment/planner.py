@@ -117,8 +117,8 @@ def plan(
         by_node((problem for problem in unknown if problem.code == kind), names)
         for kind in (cluster_plan.REFUSED, cluster_plan.LATER, cluster_plan.VM_BROKEN)
     )
-    if any(it.code == cluster_plan.REFUSED for it in obstacles):
-        refused = []  # planned without the cluster-wide change, so their hints would mislead
+    # If a cluster-wide change is refused, the nodes have planned without it: their hints mislead.
+    refused = [] if any(it.code == cluster_plan.REFUSED for it in obstacles) else refused
     status = combined(cluster, snapshot)
     restarts = of_nodes.pop(RESTART.id)
     needed = [change for part in of_nodes.values() for change in part.disruptions]

@@ -43,6 +43,7 @@ _CERTAIN = 2.0  # for which all reports must agree before an outage is remembere
 _UNSETTLED = 60.0  # after an outage, for which the hosts also wait for a single one
 _BLIND = 5.0  # of silence beside a working ring, which show that something drops pings
 _RECONNECTION = 150  # after an outage, until DLM has certainly reconnected
+_QUIET = 60.0  # between two errors in the journal
 _NO_WAIT = Decision(ZERO, "all members answer")
 
 
@@ -209,7 +210,7 @@ class Service:
 def main(disk_count: int) -> None:
     """Run until SIGTERM, and then until all is normal. A kill leaves the guard armed."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    service, feed_watchdog, last_error = Service(Runner(), disk_count), systemd.watchdog(), ""
+    service, feed_watchdog, quiet_until = Service(Runner(), disk_count), systemd.watchdog(), 0.0
     signal.signal(signal.SIGTERM, lambda *_: setattr(service, "is_ending", True))
     network_marks.record_unanswered(())
     while service.is_armed or not service.is_ending:
@@ -217,9 +218,9 @@ def main(disk_count: int) -> None:
         try:
             service.round()
         except (KvmhaError, OSError) as error:
-            if str(error) != last_error:
+            if time.monotonic() >= quiet_until:
                 log.error("%s", error)
-            last_error = str(error)
+                quiet_until = time.monotonic() + _QUIET
         pause(_ROUND)
 
 

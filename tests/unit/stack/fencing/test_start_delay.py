@@ -36,7 +36,7 @@ def start(example, tmp_path, monkeypatch):
         pillar = {"kvmha": example("lab")}
         pillar[PLANNED] = {"pillar": digest(own_document(pillar)), "new": new}
         minion = Minion(Runner(), {"id": "ha-host1"}, pillar)
-        monkeypatch.setattr(Services, "_parts", lambda _: (Plan(), Plan(), START))
+        monkeypatch.setattr(Services, "_parts", lambda _: (Plan(), Plan(), Plan(), START))
         monkeypatch.setattr(host, "was_node", lambda: was_node)
         monkeypatch.setattr(cluster_services, "wait_online", lambda *_: None)
         if options:
