@@ -16,9 +16,11 @@ from kvmha.stack.agents.state import JOURNAL_TAG, RUN
 from kvmha.stack.agents.state_table import ENTRIES
 from kvmha.stack.node_calls import NodeContext, looks
 from kvmha.stack.pillar.document import secrets_of
+from kvmha.stack.services import network_wait
 
 _PLACEHOLDER = re.compile(r"[A-Z]{2,}")
 _LINES, _BYTES, _SECONDS = 200, 2000, 10
+_TAGS = (JOURNAL_TAG, network_wait.NAME)
 
 
 @looks
@@ -28,7 +30,7 @@ def report(here: NodeContext) -> list[str]:
     parts = {
         "attributes": _attributes(here.runner, here.node),
         f"files in {RUN}": _markers(Path(RUN)),
-        "journal": _output(here.runner, [*journal, f"--identifier={JOURNAL_TAG}"]),
+        "journal": _output(here.runner, [*journal, *(f"--identifier={it}" for it in _TAGS)]),
     }
     lines = [f"uptime: {time.clock_gettime(time.CLOCK_BOOTTIME):.0f} s"]
     for title, part in parts.items():
