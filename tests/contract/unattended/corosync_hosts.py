@@ -20,7 +20,7 @@ _CONF = """\
 totem {{
     version: 2
     cluster_name: alpha
-    token: 5000
+    token: {token}
     {totem}
 }}
 system {{
@@ -82,9 +82,10 @@ class Host:
     def power_off(self):
         self._power.kill()
 
-    def start_service(self):
+    def start_service(self, when="always"):
         module = "kvmha.unattended.network_wait.service"
-        self.run(f"PYTHONPATH={ROOT}/_utils {sys.executable} -m {module} 1 &>> {self._log} &")
+        python = f"PYTHONPATH={ROOT}/_utils {sys.executable}"
+        self.run(f"{python} -m {module} 1 {when} &>> {self._log} &")
 
     def signal_service(self, name):
         self.run(f"pkill -{name} -f '^[^ ]*python.*network_wait'")
@@ -129,11 +130,11 @@ def _ready(stack, argv, folder):
 
 
 @contextmanager
-def cluster(folder, count, totem=""):
+def cluster(folder, count, totem="", token=5000):
     """Yield hosts that have formed a ring. The gateway is on the bridge ``one``, not on ``two``."""
     numbers = range(1, count + 1)
     nodes = "".join(map(_NODE.format, numbers))
-    (folder / "corosync.conf").write_text(_CONF.format(totem=totem, nodes=nodes))
+    (folder / "corosync.conf").write_text(_CONF.format(totem=totem, token=token, nodes=nodes))
     (folder / "disk").write_bytes(struct.pack("!8s4xI", b"SBD_SBD_", 512).ljust(1 << 20, b"\0"))
     (folder / "sbd").symlink_to("/bin/sleep")
     with ExitStack() as stack:

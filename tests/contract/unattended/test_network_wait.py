@@ -86,12 +86,40 @@ def test_nobody_waits_for_a_host_that_is_dead_or_cut_off_alone(tmp_path, fault, 
 
 
 @pytest.mark.slow
+def test_pings_may_return_briefly_while_the_token_times_out(tmp_path):
+    with cluster(tmp_path, 3) as hosts:
+        keys = lasting_keys(hosts)
+        for host in hosts:
+            host.unplug()
+        pause(3.8)
+        for host in hosts:
+            host.plug()
+        pause(1.2)
+        for host in hosts:
+            host.unplug()
+        pause(15)
+        until_normal(hosts, keys)
+
+
+@pytest.mark.slow
+def test_a_cluster_that_needs_an_announcement_does_not_wait_without(tmp_path):
+    with cluster(tmp_path, 2) as hosts:
+        for host in hosts:
+            host.signal_service("KILL")
+            host.start_service("announced")
+            host.unplug()
+        until_dropped(hosts[:1], hosts[1])
+        assert "waits only if announced" in hosts[0].log()
+
+
+@pytest.mark.slow
 def test_two_halves_wait(tmp_path):
-    with cluster(tmp_path, 4) as hosts:
+    """Within each half, the token is retransmitted until it times out."""
+    with cluster(tmp_path, 4, token=10000) as hosts:
         keys = lasting_keys(hosts)
         for host in hosts[2:]:
             host.plug("two")
-        pause(18)
+        pause(30)
         until_normal(hosts, keys)
 
 

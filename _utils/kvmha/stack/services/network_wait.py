@@ -27,13 +27,14 @@ Before=corosync.service
 StartLimitIntervalSec=0
 [Service]
 SyslogIdentifier={name}
-ExecStart={launch} --serve {module} {disk_count}
+ExecStart={launch} --serve {module} {arguments}
 Restart=always
 RestartSec=1s
 WatchdogSec=1min
 WatchdogSignal=SIGKILL
 KillMode=mixed
-TimeoutStopSec=10s
+# It ends only after a wait, since it has to release its guard then.
+TimeoutStopSec=7min
 # It has to decide within corosync's token timeout, also on a busy host.
 Nice=-20
 CPUWeight=10000
@@ -84,9 +85,9 @@ def remove(runner: Runner, root: Path = _ROOT) -> None:
 
 
 def _service(spec: ClusterSpec) -> Service:
-    text = _TEXT.format(
-        name=NAME, launch=LAUNCH, module=_MODULE, disk_count=len(spec.fencing.disks)
-    )
+    when = "announced" if desired_network_wait.obstacle(spec) else "always"
+    arguments = f"{len(spec.fencing.disks)} {when}"
+    text = _TEXT.format(name=NAME, launch=LAUNCH, module=_MODULE, arguments=arguments)
     return Service(NAME, UNIT, (_MODULE,), {PATH: text})
 
 

@@ -38,10 +38,8 @@ class Decision:
     is_outage: bool = False
 
 
-def with_disks(
-    own: Report, silent: Collection[str], reports: Mapping[str, Report] | None
-) -> Decision:
-    """Decide for a cluster with SBD disks.
+def decide(own: Report, silent: Collection[str], reports: Mapping[str, Report] | None) -> Decision:
+    """Decide by the reports on the SBD disks.
 
     ``reports`` has the members whose report keeps changing on the disks. It is None if this host
     cannot use the disks itself: it would be reset while it waits.
@@ -62,11 +60,3 @@ def with_disks(
     if any(view.is_unsettled for view in views):
         return Decision(wait, f"no answer from {names} while the network returns")
     return Decision(ZERO, f"no answer from {names}, but one side still has its network")
-
-
-def without_disks(own: Report, silent: Collection[str]) -> Decision:
-    """Decide for a cluster without SBD, which cannot tell a dead host from a lost network."""
-    names = ", ".join(sorted(silent))
-    if own.is_announced:
-        return Decision(ANNOUNCED_WAIT, f"no answer from {names} during announced work")
-    return Decision(ZERO, f"no answer from {names}, and no SBD disk shows who lives")

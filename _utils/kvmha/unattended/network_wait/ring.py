@@ -17,10 +17,11 @@ from kvmha.stack.corosync.desired_network_wait import ANNOUNCED_WAIT, WAIT
 from kvmha.stack.corosync.format_cmap import NORMAL
 
 _CONSENSUS, _IN_USE = "totem.consensus", "runtime.config.totem.consensus"
+_TOKEN = "runtime.config.totem.token"
 _OWN_ID, _QNETD = "runtime.votequorum.this_node_id", "quorum.device.net.host"
 _OLD_COUNTERS = "runtime.totem.pg.mrp.srp."  # of corosync 2, which has its members there too
 _KEYS = (
-    *(_CONSENSUS, NORMAL, _IN_USE, _OWN_ID, _QNETD),
+    *(_CONSENSUS, NORMAL, _IN_USE, _TOKEN, _OWN_ID, _QNETD),
     *("nodelist.node.", "runtime.members.", _OLD_COUNTERS),
 )
 _STATUS = re.compile(r"(runtime\..*members\.(\d+)\.)status")
@@ -50,6 +51,11 @@ class Ring:
     keys: Mapping[str, str]
 
     @property
+    def token(self) -> timedelta:
+        """The token timeout in use."""
+        return int(self.keys[_TOKEN]) * MILLISECOND
+
+    @property
     def is_lengthened(self) -> bool:
         """Whether this service has changed the consensus timeout."""
         return NORMAL in self.keys or self.keys[_IN_USE] in _LONG
@@ -58,7 +64,7 @@ class Ring:
 def read(runner: Runner) -> Ring | None:
     """Return None if corosync does not run, or does not respond."""
     keys = _query(runner, *_KEYS)
-    return parse(keys) if _IN_USE in keys and _OWN_ID in keys else None
+    return parse(keys) if keys.keys() >= {_IN_USE, _TOKEN, _OWN_ID} else None
 
 
 def parse(keys: Mapping[str, str]) -> Ring:

@@ -1,4 +1,4 @@
-"""The loop of the service. Its argument is the number of SBD disks.
+"""The loop of the service. Its arguments: the number of SBD disks, and ``always`` or ``announced``.
 
 The journal has each change between these states:
 
@@ -26,9 +26,10 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import SECOND, ZERO
 from kvmha.core.wait import pause
 from kvmha.stack.corosync import network_marks
+from kvmha.stack.corosync.desired_network_wait import ANNOUNCED_WAIT
 from kvmha.unattended import systemd
-from kvmha.unattended.network_wait import decision, guard, ring
-from kvmha.unattended.network_wait.decision import Decision, Report
+from kvmha.unattended.network_wait import guard, ring
+from kvmha.unattended.network_wait.decision import Decision, Report, decide
 from kvmha.unattended.network_wait.pings import MISSES, Pings
 from kvmha.unattended.network_wait.reports import Exchange
 from kvmha.unattended.network_wait.ring import Member, Ring, Token
@@ -39,9 +40,8 @@ log = logging.getLogger(__name__)
 # In seconds:
 _ROUND = 0.25  # between two pings
 _CALM, _BUSY = 5.0, 1.0  # between two questions to corosync, while all answer and otherwise
-_CERTAIN = 2.0  # for which all reports must agree before an outage is remembered
+_CERTAIN = 1.0  # for which all reports must agree before an outage is remembered
 _UNSETTLED = 60.0  # after an outage, for which the hosts also wait for a single one
-_BLIND = 5.0  # of silence beside a working ring, which show that something drops pings
 _RECONNECTION = 150  # after an outage, until DLM has certainly reconnected
 _QUIET = 60.0  # between two errors in the journal
 _NO_WAIT = Decision(ZERO, "all members answer")
@@ -50,8 +50,9 @@ _NO_WAIT = Decision(ZERO, "all members answer")
 class Service:
     """Pings the members, and adjusts corosync's consensus timeout before the token is lost."""
 
-    def __init__(self, runner: Runner, disk_count: int) -> None:
+    def __init__(self, runner: Runner, disk_count: int, *, needs_announcement: bool) -> None:
         self._runner, self._disk_count = runner, disk_count
+        self._needs_announcement = needs_announcement
         self._pings, self._witness, self._exchange = Pings(), Witness(), Exchange(disk_count)
         self._ring: Ring | None = None
         self._sbd = guard.find()
@@ -62,7 +63,7 @@ class Service:
         self._while_silent, self._since_shortened = Token(), Token()
         self._outage_began = math.inf
         self._has_seen_outage = False
-        self._unsettled_until = 0.0
+        self._unsettled_until = self._token_lost_by = 0.0
         self._logged = ""
         self.is_armed = self._sbd.is_guarded
         self.is_ending = False
@@ -77,6 +78,8 @@ class Service:
         self._ping()
         before, self._decision = self._decision, self._decide()
         self._remember_outage()
+        if self._ring and self._decision.wait and not before.wait:
+            self._token_lost_by = time.monotonic() + self._ring.token.total_seconds()
         if before.wait != self._decision.wait and not is_due:
             self._look()
         elif not is_due:
@@ -108,9 +111,13 @@ class Service:
         return [member for member in audible if self._misses(member) >= MISSES]
 
     def _note_blindness(self) -> None:
-        """Stop missing the members that corosync reaches although pings do not."""
+        """Stop missing the members that corosync reaches although pings do not.
+
+        Until the token timeout, a broken ring seems to work, because the token is retransmitted.
+        """
         blind = {it.name for it in self._others() if it.name in self._blind and self._misses(it)}
-        suspects = {it.name for it in self._silent_members() if self._misses(it) * _ROUND > _BLIND}
+        rounds = 2 * self._ring.token.total_seconds() / _ROUND if self._ring else 0
+        suspects = {it.name for it in self._silent_members() if self._misses(it) > rounds}
         if not suspects:
             self._while_silent = Token()
         elif self._ring and self._while_silent.goes_round(self._runner, self._ring):
@@ -133,10 +140,17 @@ class Service:
     # --- deciding --------------------------------------------------------------------------
 
     def _decide(self) -> Decision:
-        if not self._ring or not self._silent or self.is_ending:
-            self._exchange.stop()
-            return _NO_WAIT
-        members, witnesses = 1 + len(self._ring.others), self._witnesses()
+        if not self._ring or self.is_ending:
+            return self._without_reports(_NO_WAIT)
+        if not self._silent:
+            # corosync's links come up later than pings do, and may go down again meanwhile.
+            if self._decision.wait and time.monotonic() < self._token_lost_by:
+                return Decision(self._decision.wait, "corosync may still lose its token")
+            return self._without_reports(_NO_WAIT)
+        return self._decide_on_silence(self._ring)
+
+    def _decide_on_silence(self, current: Ring) -> Decision:
+        members, witnesses = 1 + len(current.others), self._witnesses()
         own = Report(
             hears_majority=2 * (members - len(self._silent)) > members,
             reaches_witness=bool(witnesses) and self._pings.misses(witnesses) < MISSES,
@@ -144,16 +158,21 @@ class Service:
             is_announced=network_marks.announced_seconds() > 0,
         )
         silent = [member.name for member in self._silent]
-        if not self._disk_count and not self._sbd.is_running:
-            return decision.without_disks(own, silent)
+        if self._needs_announcement and not own.is_announced:
+            return self._without_reports(Decision(ZERO, "this cluster waits only if announced"))
+        if not self._disk_count and not self._sbd.is_running:  # nothing shows who lives
+            return Decision(ANNOUNCED_WAIT, f"no answer from {', '.join(silent)} during the work")
         if not self._sbd.slots or not self._sbd.watcher:
-            self._exchange.stop()
-            return Decision(ZERO, "sbd does not watch both a disk and corosync")
-        self._exchange.publish(self._ring.node_id, own, self._sbd.slots)
+            return self._without_reports(Decision(ZERO, "sbd watches no disk, or not corosync"))
+        self._exchange.publish(current.node_id, own, self._sbd.slots)
         if (by_id := self._exchange.reports()) is None:
-            return decision.with_disks(own, silent, None)
+            return decide(own, silent, None)
         reports = {it.name: by_id[it.node_id] for it in self._others() if it.node_id in by_id}
-        return decision.with_disks(own, silent, reports)
+        return decide(own, silent, reports)
+
+    def _without_reports(self, decision: Decision) -> Decision:
+        self._exchange.stop()
+        return decision
 
     def _remember_outage(self) -> None:
         """Stay unsettled from an outage until a minute after the last member's return."""
@@ -207,10 +226,11 @@ class Service:
             self._logged = line
 
 
-def main(disk_count: int) -> None:
+def main(disk_count: str, when: str) -> None:
     """Run until SIGTERM, and then until all is normal. A kill leaves the guard armed."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    service, feed_watchdog, quiet_until = Service(Runner(), disk_count), systemd.watchdog(), 0.0
+    service = Service(Runner(), int(disk_count), needs_announcement=when == "announced")
+    feed_watchdog, quiet_until = systemd.watchdog(), 0.0
     signal.signal(signal.SIGTERM, lambda *_: setattr(service, "is_ending", True))
     network_marks.record_unanswered(())
     while service.is_armed or not service.is_ending:
@@ -225,4 +245,4 @@ def main(disk_count: int) -> None:
 
 
 if __name__ == "__main__":
-    main(int(sys.argv[1]))
+    main(*sys.argv[1:])

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import pytest
 
-from kvmha.unattended.network_wait.decision import Report, with_disks
+from kvmha.unattended.network_wait.decision import Report, decide
 
 # In ticks. msgwait is twice the watchdog's timeout, and a long wait outlasts a whole fencing.
 TOKEN, CONSENSUS, WATCHDOG, MSGWAIT, LONG = 2, 1, 2, 4, 7
@@ -80,7 +80,7 @@ def service(world, me, broken):
             if it.members != pinged(world, n)
         }
         own, names = report(world, me), [str(n) for n in silent]
-        if with_disks(own, names, reports if host.has_disks else None).wait:
+        if decide(own, names, reports if host.has_disks else None).wait:
             return host._replace(is_long=True, is_guarded=broken != "no guard")
     keeps_guard = host.is_guarded and host.silence > 0 and broken != "early release"
     return host._replace(is_long=False, is_guarded=keeps_guard)
