@@ -13,7 +13,7 @@ kvmha:
     - {name: oak, id: 3, links: [172.16.1.23, 172.16.2.23], capacity: {memory: 56GiB}}
   time: {servers: [time1.example.org, time2.example.org]}
 
-  fencing:                       # SBD first, because it also works for a host without power
+  fencing:                       # SBD is tried first, because it also works for a host without power
     sbd: {devices: [/dev/mapper/fence]}
     devices:
       - name: bmc-ash
@@ -31,11 +31,6 @@ kvmha:
         params: {ip: 172.16.9.23, username: fence, lanplus: true}
         secrets: {password: bmc}
         nodes: [oak]
-    levels:
-      - {level: 1, devices: [sbd]}
-      - {level: 2, devices: [bmc-ash], nodes: [ash]}
-      - {level: 2, devices: [bmc-elm], nodes: [elm]}
-      - {level: 2, devices: [bmc-oak], nodes: [oak]}
 
   storage:
     iscsi:

@@ -150,7 +150,8 @@ class Fencing:
     )
     levels: tuple[Level, ...] = field(
         "object",
-        "Fencing topology: the order in which devices are tried. Without levels, any device that "
+        "Fencing topology: the order in which devices are tried. Default for a node with SBD "
+        "disks and a management board: SBD first, and the board last. Otherwise any device that "
         "can fence the node is used.",
         of=Level,
         many=True,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from datetime import timedelta
 
@@ -16,11 +15,10 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD, FencingDevice
 from kvmha.stack.pacemaker.cib import watchdog_wait
 from kvmha.stack.resources.fencing import delays_of
+from kvmha.stack.resources.fencing_order import boards, levels_of
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3 * SECOND, 4 * SECOND
-# Agents of management boards, which share the power supply of their host.
-_BOARD = re.compile(r"[_/](ipmi|ilo|i?drac|imm|redfish|amt|rsa|rsb|alom)")
 _KEYS = {  # the settings that affect the failover time, by kind of address
     "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
     NODE: ("",),
@@ -80,17 +78,6 @@ def expected(spec: ClusterSpec) -> FailoverTime | None:
     """Return the failover time of ``spec``; None if the pillar has no fence device."""
     times = filter(None, (_of_node(spec, node.name) for node in spec.nodes))
     return max(times, key=lambda time: (time.needs_power, time.seconds), default=None)
-
-
-def boards(spec: ClusterSpec) -> list[str]:
-    """Return the fence devices that lose power with their host: BMCs such as IPMI or iLO."""
-    return [device.name for device in spec.fencing.devices if _BOARD.search(device.agent)]
-
-
-def levels_of(spec: ClusterSpec, node: str) -> list[tuple[str, ...]]:
-    """Return the devices of each fencing level of ``node``, in the order of their use."""
-    own = (level for level in spec.fencing.levels if node in level.nodes or not level.nodes)
-    return [level.devices for level in sorted(own, key=lambda level: level.level)]
 
 
 def is_affected(changes: Iterable[Change]) -> bool:

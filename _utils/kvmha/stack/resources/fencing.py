@@ -12,6 +12,7 @@ from kvmha.model.cib.parts import NvSet
 from kvmha.model.cib.resources import Resource
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD, FencingDevice
+from kvmha.stack.resources import fencing_order
 from kvmha.stack.resources.parts import op, values
 
 SBD_ID = f"fencing-{SBD}"
@@ -26,10 +27,6 @@ PRIORITY = {"priority": "1"}
 DELAY_BASE = {"pcmk_delay_base": "15s"}
 # After ten failed fencings, Pacemaker tries again only at an event or after this time.
 RECHECK = "2min"
-
-# Agents that cut a node off from disks: it has to be unfenced before anything starts there
-# (Pacemaker Explained, "Unfencing"; Pacemaker 1.1 does not see it from their metadata).
-_UNFENCING = ("fence_mpath", "fence_scsi")
 
 # The actions "monitor" and "status" of both SBD agents fail when one disk of three does; "list"
 # fails only when the disks hang. Disks that return errors are reported by kvmha's own status.
@@ -99,7 +96,7 @@ def _device(spec: ClusterSpec, device: FencingDevice) -> Resource:
         id=resource_id(device.name),
         agent=f"stonith:{device.agent}",
         params=(NvSet(values=params, secrets=device.secrets),),
-        meta=values({"provides": "unfencing"} if device.agent in _UNFENCING else {}),
+        meta=values({"provides": "unfencing"} if device.agent in fencing_order.UNFENCING else {}),
         ops=(
             op("start", "60s"),
             op("monitor", "60s", interval="120s"),
@@ -124,14 +121,14 @@ def delays_of(spec: ClusterSpec, device: FencingDevice) -> dict[str, str]:
 
 
 def levels(spec: ClusterSpec) -> tuple[FencingLevel, ...]:
-    """Return the fencing topology: one entry for each configured level and target node."""
+    """Return the fencing topology: one entry for each level and target node."""
     return tuple(
         FencingLevel(
             target=node,
             index=str(level.level),
             devices=tuple(_device_id(spec, name) for name in level.devices),
         )
-        for level in spec.fencing.levels
+        for level in fencing_order.levels(spec)
         for node in level.nodes or [node.name for node in spec.nodes]
     )
 

@@ -71,10 +71,17 @@ def test_boards_alone_promise_no_failover_after_a_power_loss(fast):
     assert "power loss: none" in failover_time.expected(load(pillar)).text()
 
 
-@pytest.mark.parametrize("levels", [slice(0), slice(1, None)], ids=["no levels", "one node less"])
-def test_the_slowest_device_and_node_count(fast, levels):
+def test_by_default_boards_add_nothing_to_the_time_of_sbd(fast):
     _, pillar = fast
-    pillar["fencing"]["levels"] = pillar["fencing"]["levels"][levels]
+    del pillar["fencing"]["levels"]
+    with_boards = failover_time.expected(load(pillar))
+    del pillar["fencing"]["devices"]
+    assert with_boards == failover_time.expected(load(pillar))
+
+
+def test_the_slowest_node_counts(fast):
+    _, pillar = fast
+    del pillar["fencing"]["levels"][0]
     time = failover_time.expected(load(pillar))
     assert (time.seconds, time.devices) == (105, "sbd")
 

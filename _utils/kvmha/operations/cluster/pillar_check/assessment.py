@@ -23,6 +23,7 @@ from kvmha.stack.corosync import desired_network_wait, quorum
 from kvmha.stack.corosync.warnings import single_link
 from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.resources import storage_watch, uplink_watch
+from kvmha.stack.resources.fencing_order import boards
 from kvmha.stack.vm_backup import schedule
 from kvmha.stack.vms.domain.migration_blockers import TPM_NEEDS
 from kvmha.stack.vms.domain.migration_default import obstacle
@@ -217,7 +218,7 @@ def _covers_all_vms(spec: ClusterSpec, names: Sequence[str]) -> bool:
 
 
 def _fenced_by_bmc_only(spec: ClusterSpec) -> list[str]:
-    return host_loss.unfenceable(spec, failover_time.boards(spec))
+    return host_loss.unfenceable(spec, boards(spec))
 
 
 def _fencing(spec: ClusterSpec) -> _Findings:

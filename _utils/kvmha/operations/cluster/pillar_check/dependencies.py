@@ -9,9 +9,9 @@ from kvmha.model.servers import HOST, Member, member_at
 from kvmha.model.storage.iscsi import portal
 from kvmha.model.vms import Vm
 from kvmha.operations.cluster.pillar_check import host_loss
-from kvmha.operations.plans.failover_time import boards
 from kvmha.stack.disks.disk_sources import sources
 from kvmha.stack.fencing.targets import address_in
+from kvmha.stack.resources.fencing_order import boards
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.resources.storage_watch import SAN_NAMES

@@ -9,8 +9,8 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import SBD
 from kvmha.model.vms import Vm
 from kvmha.observing.problems.capacity import unplaced
-from kvmha.operations.plans.failover_time import levels_of
 from kvmha.stack.corosync import quorum
+from kvmha.stack.resources.fencing_order import levels_of
 
 
 def keeps_quorum(rules: quorum.Rules, lost: Collection[str]) -> bool:

@@ -148,10 +148,26 @@ class Removal(Edits):
                 return
         for own in naming:
             self.delete(own)
-        for level in self.configuration.findall("fencing-topology/fencing-level"):
-            if identity in level.get("devices", "").split(","):
-                self.delete(level)
+        self.drop_levels_with(identity)
         self.delete(element)
+
+    def drop_levels_with(self, device: str) -> None:
+        """Remove the fencing levels of a device, and the default levels that were behind it.
+
+        Those have one device each and are not in the pillar. Alone, they would only keep Pacemaker
+        from trying other devices, such as the watchdog.
+        """
+        levels = self.configuration.findall("fencing-topology/fencing-level")
+        targets = {
+            level.get("target")
+            for level in levels
+            if (level.get("index"), level.get("devices")) == ("1", device)
+        }
+        for level in levels:
+            devices = level.get("devices", "").split(",")
+            is_default = level.get("target", "") in targets and level not in self.claims
+            if device in devices or (is_default and len(devices) == 1):
+                self.delete(level)
 
     def drop_former_agent(self, current: Any, desired: Any) -> None:
         """Remove the parameters of a fencing device's old agent, which mean nothing to the new."""
