@@ -34,6 +34,12 @@ def cut_off(story, host):
             story.lab.cut(host, node.name)
 
 
+def fencings(story, host, peer):
+    """Return how often ``host`` has counted as fenced. Only --verbose lists each time."""
+    history = story.lab.node(peer).run(f"stonith_admin --history {host} --verbose --output-as=xml")
+    return history.stdout.count('status="success"')
+
+
 def states(story):
     """Return the last state that each member's service has logged."""
     last = f"journalctl -b -u {UNIT} -o cat | grep -o '^\\[[a-z]*' | tail -n 1"

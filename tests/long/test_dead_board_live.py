@@ -9,7 +9,7 @@ import pytest
 
 from lab import bmc
 from lab.model import MASTER_ADDRESS
-from tests.cluster.network_outage import until_all
+from tests.cluster.network_outage import fencings, until_all
 from tests.cluster.storage_loss import recover
 from tests.long.day_two import edited, run, set_secrets
 
@@ -41,13 +41,11 @@ def test_a_board_without_power_is_not_asked(story):
     with edited(story) as pillar:
         pillar["fencing"]["devices"] = [board(HOST)]
     run(story, "deploy")
-    peer = story.lab.node(PEER)
-    history = f"stonith_admin --history {HOST} --output-as=xml"
-    earlier = peer.run(history).stdout.count('status="success"')
+    earlier = fencings(story, HOST, PEER)
     with silent_board(story):
         began = time.time()
         story.lab.kill(HOST)
-        story.until(lambda: peer.run(history).stdout.count('status="success"') > earlier)
+        story.until(lambda: fencings(story, HOST, PEER) > earlier)
         print(f"# it counted as fenced after {time.time() - began:.0f} s")
     logs = "".join(
         node.run(f"journalctl -t pacemaker-fenced -S @{began:.0f}").stdout

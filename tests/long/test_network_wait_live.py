@@ -17,6 +17,7 @@ from tests.cluster.drilling import assert_nothing_left, assert_passed, drill
 from tests.cluster.network_outage import (
     cut_all,
     cut_off,
+    fencings,
     journal,
     members,
     on_members,
@@ -30,12 +31,6 @@ pytestmark = pytest.mark.lab
 HOST, PEER = "ha-host1", "ha-host2"  # ocfs1 prefers the first
 
 
-def fencings(story):
-    """Return how often ``HOST`` has counted as fenced."""
-    history = story.lab.node(PEER).run(f"stonith_admin --history {HOST} --output-as=xml").stdout
-    return history.count('status="success"')
-
-
 def come_back(story):
     story.lab.heal()
     recover(story)
@@ -46,9 +41,9 @@ def come_back(story):
 @pytest.mark.disrupts(hosts=1)
 def test_nobody_waits_for_a_host_that_is_cut_off_alone(story):
     until_all(story, "watching")
-    earlier, began = fencings(story), time.time()
+    earlier, began = fencings(story, HOST, PEER), time.time()
     cut_off(story, HOST)
-    story.until(lambda: fencings(story) > earlier)
+    story.until(lambda: fencings(story, HOST, PEER) > earlier)
     print(f"# it counted as fenced after {time.time() - began:.0f} s")
     print(log := journal(story, PEER, began))
     assert "one side still has its network" in log and "[waiting]" not in log
@@ -87,7 +82,7 @@ def test_links_that_return_one_by_one_and_flap_cost_nothing(story):
 def test_a_waiting_host_without_disks_resets_before_it_counts_as_fenced(story):
     """The worst case: its service hangs, and the others do not wait."""
     story.lab.master.run("salt-run kvmha.network_work duration=1h confirm=alpha")
-    host, earlier, before = story.lab.node(HOST), fencings(story), boots(story)
+    host, earlier, before = story.lab.node(HOST), fencings(story, HOST, PEER), boots(story)
     trap = (
         "until corosync-cmapctl -g runtime.config.totem.consensus | grep -q 360000; do :; done;"
         f" systemctl kill --signal=STOP {UNIT}; touch /run/frozen"
@@ -97,10 +92,10 @@ def test_a_waiting_host_without_disks_resets_before_it_counts_as_fenced(story):
     cut_off(story, HOST)
     story.until(lambda: story.succeeds(HOST, "test -e /run/frozen"))
     story.lab.disk_hang(HOST, "sbd")
-    story.until(lambda: reset_since(story, before) or fencings(story) > earlier)
+    story.until(lambda: reset_since(story, before) or fencings(story, HOST, PEER) > earlier)
     print(f"# {HOST} was reset after {time.time() - began:.0f} s")
-    assert fencings(story) == earlier
-    story.until(lambda: fencings(story) > earlier)
+    assert fencings(story, HOST, PEER) == earlier
+    story.until(lambda: fencings(story, HOST, PEER) > earlier)
     print(f"# it counted as fenced after {(seconds := time.time() - began):.0f} s")
     print(journal(story, PEER, began))
     assert seconds < WAIT // SECOND, "the others have waited too"
