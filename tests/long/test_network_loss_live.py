@@ -70,7 +70,8 @@ def test_outage_resets_no_host_twice(story, seconds, gap):
     print(f"# resets: {resets}")
     assert max(resets.values()) == 1
     assert started < 300
-    assert "pending" not in story.nodes[0].run("stonith_admin --history '*' --output-as=xml").stdout
+    history = story.nodes[0].run("stonith_admin --history '*' --verbose --output-as=xml").stdout
+    assert 'status="pending"' not in history
 
 
 def test_announced_work_costs_nothing_and_ends_without_the_master(story):

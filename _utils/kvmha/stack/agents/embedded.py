@@ -2077,17 +2077,6 @@ refresh() { within 20 crm_resource --refresh --force --resource "$1" --node "$2"
 
 cluster_status() { within 15 crm_mon --output-as=xml --exclude=all --include=nodes,resources; }
 
-fencing_is_pending() { # of any host; prints yes, no or unknown
-    local output
-    if ! capture within 2 stonith_admin --history '*' --output-as=xml; then
-        echo unknown
-    elif [[ $output == *' status="pending"'* ]]; then
-        echo yes
-    else
-        echo no
-    fi
-}
-
 partition_members() { call crm_node --partition; }
 
 attribute() { call attrd_updater --name "$@"; } # name, options that change it
