@@ -1,6 +1,7 @@
 """Hosts in namespaces, each with a real corosync and kvmha-network-wait, on one bridge.
 
 sbd's watchers are stand-ins with the titles of the real ones, which would reset this machine.
+To test corosync 2, install its programs in /usr/local/sbin.
 """
 
 from __future__ import annotations
@@ -57,6 +58,10 @@ def until(holds, what):
     eventually(lambda: "" if holds() else f"not yet: {what()}", timeout=60, interval=0.1)
 
 
+def _is_corosync_2():
+    return "version '2." in subprocess.check_output(["corosync", "-v"], text=True)
+
+
 class Host:
     def __init__(self, folder, number, switch, stack):
         self.number, self._folder, self._switch = number, folder, switch
@@ -95,14 +100,16 @@ class Host:
 
     def members(self):
         states = ((key, it) for key, it in self.keys().items() if key.endswith(".status"))
-        return {int(key.split(".")[2]) for key, state in states if state == "joined"}
+        return {int(key.split(".")[-2]) for key, state in states if state == "joined"}
 
     def consensus(self):
         return int(self.keys()["runtime.config.totem.consensus"])
 
     def lost_tokens(self):
-        key = "stats.srp.operational_token_lost"
-        return int(corosync_cmap.values(self.run(f"corosync-cmapctl -m stats {key}"))[key])
+        where = "runtime.totem.pg.mrp" if _is_corosync_2() else "-m stats stats"
+        answer = self.run(f"corosync-cmapctl {where}.srp.operational_token_lost")
+        (count,) = corosync_cmap.values(answer).values()
+        return int(count)
 
     def is_guarded(self):
         return "T (stopped)" in self.run(f"cat /proc/{_WATCHER}/status")
@@ -133,6 +140,8 @@ def _ready(stack, argv, folder):
 def cluster(folder, count, totem="", token=5000):
     """Yield hosts that have formed a ring. The gateway is on the bridge ``one``, not on ``two``."""
     numbers = range(1, count + 1)
+    if _is_corosync_2():
+        totem += "\ntransport: udpu\nsecauth: off"
     nodes = "".join(map(_NODE.format, numbers))
     (folder / "corosync.conf").write_text(_CONF.format(totem=totem, token=token, nodes=nodes))
     (folder / "disk").write_bytes(struct.pack("!8s4xI", b"SBD_SBD_", 512).ljust(1 << 20, b"\0"))
