@@ -60,7 +60,7 @@ def _network_work(snapshot: Snapshot) -> Iterator[Problem]:
     for node, it in running.items():
         if it and it.unanswered_pings:
             names = ", ".join(it.unanswered_pings)
-            text = f"gets no answer to pings from {names}, so a loss of the network resets hosts"
+            text = f"gets no response to pings from {names}, so a loss of the network resets hosts"
             hint = "allow ICMP echo between the hosts' cluster addresses"
             yield Problem(node, text, hint, "PINGS_DROPPED")
 

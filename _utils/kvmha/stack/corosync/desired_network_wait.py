@@ -34,7 +34,7 @@ def haste(spec: ClusterSpec) -> str:
 def obstacle(spec: ClusterSpec) -> str:
     """Return why an outage that nobody has announced is not waited out, or ""."""
     if not spec.fencing.sbd:
-        return "without SBD disks, the hosts cannot tell it from a dead host"
+        return "without SBD disks, the hosts cannot distinguish it from a dead host"
     if "services" in spec.as_found:
         return danger(spec) or "as_found has services, so the hosts lack kvmha-network-wait"
     return danger(spec) or haste(spec)

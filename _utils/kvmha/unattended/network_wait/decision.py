@@ -46,7 +46,7 @@ def decide(own: Report, silent: Collection[str], reports: Mapping[str, Report] |
     """
     names = ", ".join(sorted(silent))
     if reports is None:
-        return Decision(ZERO, f"no answer from {names}, and none from the SBD disks")
+        return Decision(ZERO, f"no response from {names}, and none from the SBD disks")
     if dead := ", ".join(sorted(set(silent) - set(reports))):
         return Decision(ZERO, f"no sign of life from {dead}, also on the SBD disks")
     views = [own, *reports.values()]
@@ -56,7 +56,7 @@ def decide(own: Report, silent: Collection[str], reports: Mapping[str, Report] |
     if not has_better_side and not any(view.hears_majority for view in views):
         return Decision(wait, "the network is lost, but all members live", is_outage=True)
     if is_announced:
-        return Decision(wait, f"no answer from {names} during announced work")
+        return Decision(wait, f"no response from {names} during announced work")
     if any(view.is_unsettled for view in views):
-        return Decision(wait, f"no answer from {names} while the network returns")
-    return Decision(ZERO, f"no answer from {names}, but one side still has its network")
+        return Decision(wait, f"no response from {names} while the network returns")
+    return Decision(ZERO, f"no response from {names}, but one side still has its network")

@@ -161,7 +161,7 @@ class Service:
         if self._needs_announcement and not own.is_announced:
             return self._without_reports(Decision(ZERO, "this cluster waits only if announced"))
         if not self._disk_count and not self._sbd.is_running:  # nothing shows who lives
-            return Decision(ANNOUNCED_WAIT, f"no answer from {', '.join(silent)} during the work")
+            return Decision(ANNOUNCED_WAIT, f"no response from {', '.join(silent)} during the work")
         if not self._sbd.slots or not self._sbd.watcher:
             return self._without_reports(Decision(ZERO, "sbd watches no disk, or not corosync"))
         self._exchange.publish(current.node_id, own, self._sbd.slots)
@@ -201,7 +201,7 @@ class Service:
         elif not self._silent:
             self._enter("watching", reason)
         elif max(map(self._misses, self._silent)) < 2 * MISSES:
-            self._enter("asking", f"no answer from {', '.join(it.name for it in self._silent)}")
+            self._enter("asking", f"no response from {', '.join(it.name for it in self._silent)}")
         else:
             self._enter("declining", reason)
 

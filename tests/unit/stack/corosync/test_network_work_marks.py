@@ -40,4 +40,4 @@ def test_the_status_names_a_host_that_lacks_the_announcement(example):
 def test_the_status_names_hosts_whose_pings_are_dropped(example):
     note = first_note(example, replace(NORMAL, unanswered_pings=("ha-host2",)))
     assert note.code == "PINGS_DROPPED"
-    assert "ha-host1: gets no answer to pings from ha-host2" in str(note)
+    assert "ha-host1: gets no response to pings from ha-host2" in str(note)
