@@ -33,6 +33,12 @@ is_before() {
     ((now < $1))
 }
 
+# Succeeds while the hosts wait out a loss of their network, and for $1 seconds afterwards.
+waits_for_network() {
+    local end
+    read -r end 2> /dev/null < "$run/network-wait" && is_before $((end + $1))
+}
+
 pause() { within $((${1%.*} + 2)) sleep "$1"; }
 
 # -- The journal: journalctl -t kvmha-agent ------------------------------------------------------

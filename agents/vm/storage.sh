@@ -26,8 +26,8 @@ storage_has_stalled() {
 
 # While DLM recovers, and while the hosts wait for their network, until DLM has reconnected.
 locks_may_stall() {
-    local end file status
-    if read -r end < "$run/network-stall" && is_before "$end"; then return 0; fi
+    local file status
+    if waits_for_network 150; then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi
     done

@@ -148,6 +148,15 @@ def test_a_host_that_stays_cut_off_after_the_array_returns_gives_it_up(hosts):
     assert hosts.lost == ["a"]
 
 
+def test_reports_from_before_a_wait_for_the_network_prove_nothing(hosts):
+    (hosts.folder / "a/network-wait").write_text(f"{hosts.time + 20}\n")
+    hosts.hang("a")
+    hosts.wait(200)
+    assert not hosts.lost
+    hosts.wait(30)
+    assert hosts.lost == ["a"]
+
+
 def test_the_last_report_of_a_host_in_maintenance_proves_nothing(hosts):
     hosts.set_mode("c", "maintenance")
     hosts.hang("a")

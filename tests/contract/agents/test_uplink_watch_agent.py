@@ -60,6 +60,13 @@ def test_a_switch_may_return_unevenly_but_not_leave_a_host_out(hosts):
     assert hosts.wait(80, step=20) == {C}
 
 
+def test_reports_from_before_a_wait_for_the_network_prove_nothing(hosts):
+    hosts.write(C, "run/kvmha/network-wait", hosts.now + 60)
+    hosts.link(0, C)
+    assert not hosts.wait(240, step=20)
+    assert hosts.wait(60, step=20) == {C}
+
+
 def test_two_hosts_give_up_together_and_return_together(hosts):
     for carrier, before, after in ((0, set(), {A, B}), (1, {A, B}, set())):
         hosts.link(carrier, A)

@@ -422,7 +422,7 @@ def test_a_silent_guest_is_no_failure_while_its_storage_stalls(host):
     uptime = int(float(Path("/proc/uptime").read_text().split()[0]))
     host.storage("stalls", f"fs-vmstore {uptime - 130}\nlun-other {uptime}")
     assert host.act("monitor", monitor_scripts="/bin/false") == 1
-    (work := host.folder / "run/network-stall").write_text(f"{uptime + 600}\n")
+    (work := host.folder / "run/network-wait").write_text(f"{uptime - 10}\n")
     assert host.act("monitor", monitor_scripts="/bin/false") == 0
     work.unlink()
     host.storage("stalls", f"fs-vmstore {uptime}")

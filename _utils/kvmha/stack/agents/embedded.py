@@ -627,6 +627,7 @@ is_overdue() { # storage
     local limit=$timeout
     if ((timeout == 0)); then return 1; fi
     if ((format == 1 && ${alone[$1]} > ${since[$1]})); then shared[$1]=$now; fi
+    if waits_for_network 0; then shared[$1]=$now; fi # no report arrives meanwhile
     if ! is_reached_by "$1" "${!reports[*]}" || ((now - ${confirmed[$1]} > SILENCE)); then
         alone[$1]=$now confirmed[$1]=$now
         return 1
@@ -1001,6 +1002,7 @@ not_linked() { # group; adds it to `overdue` if its VMs should leave now
     state[$1]=down
     if [[ ! ${phases[$1]} ]]; then enter_for "$1" down "$1 has no uplink"; fi
     if ! another_is 'up|fresh' "$1" && another_is 'down|due' "$1"; then shared[$1]=$now; fi
+    if waits_for_network 0; then shared[$1]=$now; fi # no report arrives meanwhile
     local age=$((now - ${since[$1]}))
     if ((timeout == 0 || age < timeout)); then return; fi
     if [[ ${shared[$1]} ]]; then age=$((now - ${shared[$1]} - UNEVEN)); fi
@@ -1880,6 +1882,12 @@ is_before() {
     local now
     read_uptime
     ((now < $1))
+}
+
+# Succeeds while the hosts wait out a loss of their network, and for $1 seconds afterwards.
+waits_for_network() {
+    local end
+    read -r end 2> /dev/null < "$run/network-wait" && is_before $((end + $1))
 }
 
 pause() { within $((${1%.*} + 2)) sleep "$1"; }
@@ -4661,8 +4669,8 @@ storage_has_stalled() {
 
 # While DLM recovers, and while the hosts wait for their network, until DLM has reconnected.
 locks_may_stall() {
-    local end file status
-    if read -r end < "$run/network-stall" && is_before "$end"; then return 0; fi
+    local file status
+    if waits_for_network 150; then return 0; fi
     for file in "$KVMHA_ROOT"/sys/kernel/dlm/*/recover_status; do
         if read -r status < "$file" && [[ $status == 0 ]]; then return 0; fi
     done

@@ -10,7 +10,7 @@ from kvmha.core import files
 from kvmha.stack.agents.state import RUN
 
 ANNOUNCEMENT = Path(RUN, "network-work")  # the uptime at which announced work ends
-_STALL = Path(RUN, "network-stall")  # the uptime until which guests may wait for locks
+_WAIT = Path(RUN, "network-wait")  # the uptime at which the last wait has ended, or will at most
 _UNANSWERED = Path(RUN, "unanswered-pings")
 
 
@@ -25,9 +25,9 @@ def announced_seconds() -> int:
     return max(int(text) - _uptime(), 0) if text.isdecimal() else 0
 
 
-def excuse_guests(seconds: int) -> None:
-    """Tell the VMs' agent that a guest which fails its check may be waiting for a lock."""
-    files.write(_STALL, f"{_uptime() + seconds}\n")
+def record_wait(seconds: int) -> None:
+    """Tell the agents for how much longer locks and the other hosts' reports may stall."""
+    files.write(_WAIT, f"{_uptime() + seconds}\n")
 
 
 def record_unanswered(members: Collection[str]) -> None:

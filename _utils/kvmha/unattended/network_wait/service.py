@@ -42,7 +42,6 @@ _ROUND = 0.25  # between two pings
 _CALM, _BUSY = 5.0, 1.0  # between two questions to corosync, while all answer and otherwise
 _CERTAIN = 1.0  # for which all reports must agree before an outage is remembered
 _UNSETTLED = 60.0  # after an outage, for which the hosts also wait for a single one
-_RECONNECTION = 150  # after an outage, until DLM has certainly reconnected
 _QUIET = 60.0  # between two errors in the journal
 _NO_WAIT = Decision(ZERO, "all members answer")
 
@@ -195,7 +194,7 @@ class Service:
             guard.arm(self._sbd)
             ring.lengthen(self._runner, self._ring, wait)
             self._enter("waiting", f"up to {wait // SECOND} s: {reason}")
-            network_marks.excuse_guests(wait // SECOND + _RECONNECTION)
+            network_marks.record_wait(wait // SECOND)
         elif not self._restore(self._ring):
             self._enter("restoring", reason)
         elif not self._silent:
@@ -217,7 +216,7 @@ class Service:
                 return False
             guard.release(self._sbd)
             self.is_armed = False
-            network_marks.excuse_guests(_RECONNECTION)
+            network_marks.record_wait(0)
         return True
 
     def _enter(self, state: str, reason: str) -> None:
