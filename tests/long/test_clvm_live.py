@@ -8,6 +8,7 @@ from __future__ import annotations
 import copy
 import json
 from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import pytest
@@ -67,6 +68,18 @@ class Volumes:
         """Return node -> size in the kernel, of the nodes that have a volume active."""
         sizes = self.story.everywhere(f"blockdev --getsize64 /dev/{volume} 2>/dev/null")
         return {node: int(size) for node, size in sizes.items() if size}
+
+    @contextmanager
+    def open_on(self, name: str, volume: str) -> Iterator[None]:
+        """Keep ``volume`` open in a process of the node ``name``."""
+        node = self.story.lab.node(name)
+        holder = f"exec 3</dev/{volume}; touch /run/held; exec sleep infinity"
+        node.run(f"systemd-run --quiet --unit=holder sh -c {json.dumps(holder)}")
+        try:
+            self.story.until(lambda: self.story.succeeds(name, "rm /run/held"))
+            yield
+        finally:
+            node.run("systemctl stop holder")
 
     def in_cluster(self, spec: dict[str, Any]) -> None:
         """Give the volumes their resources, and wait for these."""
@@ -134,18 +147,30 @@ def test_a_volume_stays_without_consent_and_while_it_is_open(volumes):
     assert f"refused: /dev/{volumes.exclusive} contains" in said
     (owner,) = volumes.active(volumes.exclusive)
     agreed = volumes.spec("64MiB", "absent", *disks.consent(said))
-    wait = "touch /run/held; while test -e /run/held; do sleep 1; done"
-    holder = f"exec 3</dev/{volumes.exclusive}; {wait}"
-    node = volumes.story.lab.node(owner)
-    node.run(f"systemd-run --quiet sh -c {json.dumps(holder)}")
-    try:
-        volumes.story.until(lambda: volumes.story.succeeds(owner, "test -e /run/held"))
+    with volumes.open_on(owner, volumes.exclusive):
         code, said = volumes.ask(owner, "clvm.lv_apply", volumes.exclusive, spec=agreed)
-        assert code != 0
-        assert "is in use on this node" in said
-    finally:
-        node.run("rm -f /run/held")
+    assert code != 0
+    assert "is in use on this node" in said
     assert owner in volumes.active(volumes.exclusive)
+
+
+@pytest.mark.parametrize("access", ["exclusive", "shared"])
+def test_a_volume_that_is_open_on_another_host_stays_and_costs_no_host(volumes, access):
+    volume, story = getattr(volumes, access), volumes.story
+    boots = story.everywhere("cat /proc/sys/kernel/random/boot_id")
+    active = volumes.active(volume)
+    holder = min(active)
+    asked = next(name for name in boots if name != holder)
+    _, said = volumes.ask(asked, "clvm.lv_apply", volume, spec=volumes.spec("64MiB", "absent"))
+    agreed = volumes.spec("64MiB", "absent", *disks.consent(said))
+    with volumes.open_on(holder, volume):
+        code, said = volumes.ask(asked, "clvm.lv_apply", volume, spec=agreed)
+    assert code != 0
+    assert f"cannot remove {volume}: it stays active on {holder}" in said
+    assert volumes.active(volume) == active
+    assert story.everywhere("cat /proc/sys/kernel/random/boot_id") == boots
+    spec = volumes.spec("64MiB")
+    assert volumes.ask(asked, "pacemaker.plan", "part=filesystems", spec=spec)[1]["changes"] == []
 
 
 def test_a_foreign_disk_is_not_taken_into_the_group(volumes):

@@ -91,7 +91,7 @@ def _of_host(spec: ClusterSpec, node: Node, host: HostFacts) -> Iterator[Problem
         text = f"mounting {mount} would hide local files, such as {path}"
         hint = "move them away, or choose another mount point"
         yield Problem(name, text, hint, "MOUNT_POINT_UNUSABLE")
-    for path, use in host.open_volumes.items():  # its resource would fail to stop, which fences
+    for path, use in host.open_volumes.items():
         hint = "end that first; if it is a VM or a filesystem, first deploy only its removal"
         yield Problem(name, f"cannot remove {path}: it is {use}", hint, "DISK_IN_USE")
     if spec.as_found and not host.in_use:

@@ -25,7 +25,8 @@ from kvmha.stack.disks.format_written import RECORD, Written
 from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.resources import apply, removal
+from kvmha.stack.resources import apply
+from kvmha.stack.resources.deactivation import deactivate
 from kvmha.stack.resources.desired import without
 from kvmha.stack.resources.lvm import identity, resources
 from kvmha.stack.storage.growth.layers import physical_volumes
@@ -224,8 +225,7 @@ def apply_removal(runner: Runner, spec: ClusterSpec, name: str, expect: str | No
     plan = plan_removal(runner, spec, name)
     plan.refuse_stale(expect)
     if any(change.address.startswith("cib:") for change in plan.changes):
-        clone, primitive = resources(desired)
-        removal.stop(runner, clone if desired.shared else primitive)
+        deactivate(runner, desired)
         apply.apply(runner, without(resources(desired)))
         # That took a while: check that the name still refers to the same volume.
         lvm_desired.plan_removal(spec, desired, read(runner).volume(desired.name), managed=True)
