@@ -163,8 +163,9 @@ def test_a_volume_that_is_open_on_another_host_stays_and_costs_no_host(volumes, 
     asked = next(name for name in boots if name != holder)
     _, said = volumes.ask(asked, "clvm.lv_apply", volume, spec=volumes.spec("64MiB", "absent"))
     agreed = volumes.spec("64MiB", "absent", *disks.consent(said))
+    expect = f"expect={volumes.ask(asked, 'clvm.lv_plan', volume, spec=agreed)[1]['digest']}"
     with volumes.open_on(holder, volume):
-        code, said = volumes.ask(asked, "clvm.lv_apply", volume, spec=agreed)
+        code, said = volumes.ask(asked, "clvm.lv_apply", volume, expect, spec=agreed)
     assert code != 0
     assert f"cannot remove {volume}: it stays active on {holder}" in said
     assert volumes.active(volume) == active
