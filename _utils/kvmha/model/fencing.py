@@ -9,6 +9,7 @@ from kvmha.core.immutable import immutable
 from kvmha.model.schema.fields import Scalar, field
 
 SBD = "sbd"  # the device name of SBD in ``fencing.levels``
+RESERVATION = "reservation"  # that of the device which fences by SCSI reservations
 OK, DEGRADED, LOST = "ok", "degraded", "lost"
 
 
@@ -156,6 +157,13 @@ class Fencing:
         of=Level,
         many=True,
         default=(),
+    )
+    fast_failover: bool = field(
+        "boolean",
+        "Start a dead host's VMs within ten seconds, by fencing it with SCSI persistent "
+        "reservations. A host that freezes wholly for four seconds is then fenced too.",
+        default=False,
+        example=True,
     )
     priority_delay: timedelta | None = field(
         "duration",

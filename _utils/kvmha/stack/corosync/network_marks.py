@@ -12,6 +12,9 @@ from kvmha.stack.agents.state import RUN
 ANNOUNCEMENT = Path(RUN, "network-work")  # the uptime at which announced work ends
 _WAIT = Path(RUN, "network-wait")  # the uptime at which the last wait has ended, or will at most
 _UNANSWERED = Path(RUN, "unanswered-pings")
+_FAST_FAILOVER = Path(RUN, "fast-failover")
+# The states of the fast failover on a host. ``PREPARING`` normally ends within seconds.
+READY, PREPARING, UNAVAILABLE = "ready", "preparing", "unavailable"
 
 
 def announce(seconds: int) -> None:
@@ -38,6 +41,17 @@ def record_unanswered(members: Collection[str]) -> None:
 def unanswered() -> tuple[str, ...]:
     """Return the members that ``record_unanswered`` has stored."""
     return tuple((files.read(_UNANSWERED) or "").splitlines())
+
+
+def record_fast_failover(state: str, reason: str) -> None:
+    """Store this host's state of the fast failover, and why it is not ``READY``."""
+    files.write(_FAST_FAILOVER, f"{state} {reason}\n")
+
+
+def fast_failover() -> tuple[str, str]:
+    """Return the state and the reason; both are empty if the service has recorded none."""
+    state, _, reason = (files.read(_FAST_FAILOVER) or "").rstrip("\n").partition(" ")
+    return state, reason
 
 
 def _uptime() -> int:
