@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from kvmha.core import files
 from lab.api import Lab
+from lab.array import Array
 from lab.nas import Nas
 from tests.cluster import uplinks
 from tests.cluster.namespace_lab import NamespaceLab
@@ -30,9 +31,10 @@ class Site:
     deployed: False leaves the first deployment to the tests. binding: the nodes get
     libvirt-python, so kvmha does not call virsh. booted: False leaves even the boot to the tests.
     uplinks: the nodes get the network of ``tests.cluster.uplinks``. nas: the protocol by which
-    each node mounts ``lab.nas``. namespaces: the lab is a ``NamespaceLab``. becomes: the release
-    with which the tests reinstall the nodes. installed: the plugin gives the master of an
-    undeployed lab kvmha from ``wheel`` or ``git``, instead of this checkout.
+    each node mounts ``lab.nas``. array: the LUNs of ``lab.array``. namespaces: the lab is a
+    ``NamespaceLab``. becomes: the release with which the tests reinstall the nodes. installed: the
+    plugin gives the master of an undeployed lab kvmha from ``wheel`` or ``git``, instead of this
+    checkout.
     """
 
     pillar: dict[str, Any] | Path
@@ -46,6 +48,7 @@ class Site:
     binding: bool = False
     uplinks: bool = False
     nas: Sequence[str] = ()
+    array: Sequence[str] = ()
     deployed: bool = True
     booted: bool = True
     namespaces: bool = False
@@ -92,7 +95,8 @@ class Site:
                 pillar.write_text(json.dumps(self.pillar), encoding="utf-8")  # JSON is YAML
             lab.up(
                 self.nodes, SALT, self.image, self.mem, pillar=pillar, release=self.release,
-                kernel=self.kernel, bmc=self.bmc, iscsi=self.iscsi, nas=bool(self.nas), stays=stays,
+                kernel=self.kernel, bmc=self.bmc, iscsi=self.iscsi, stays=stays,
+                nas=bool(self.nas or self.array),
             )  # fmt: skip
 
     def _prepare(self, story: Story) -> None:
@@ -100,6 +104,8 @@ class Site:
             uplinks.set_up(node)
         if self.nas:
             Nas(story.lab).set_up(self.nas)
+        if self.array:
+            Array(story.lab).export(self.array)
         if self.binding:
             for node in story.nodes:
                 node.run("apt-get update -qq && apt-get install -y -qq python3-libvirt && sync")

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from lab import bmc, nas, san
+from lab import array, bmc, nas, san
 from lab.model import CHECKOUT, MASTER_ADDRESS
 from tests.cluster import uplinks
 from tests.support import receivers
@@ -239,6 +239,34 @@ def on_one_portal() -> Pillar:
     (disk,) = storage.pop("multipath")["aliases"]
     storage["iscsi"]["targets"][0]["portals"] = [san.PORTALS[0]]
     storage["filesystems"][0]["device"] = f"/dev/disk/by-id/scsi-{disk['wwid']}"
+    return pillar
+
+
+def on_array(members: int, *luns: str) -> Pillar:
+    """Return the fast failover with default timeouts, and all disks on ``lab.array``.
+
+    web1 is a Linux guest on OCFS2. With ``gfs`` among ``luns``, gfs1 is a boot sector on GFS2;
+    with ``raw``, lun1 is one on that LUN.
+    """
+    target = {"iqn": array.TARGET, "portals": [f"{address}:3260" for address in array.ADDRESSES]}
+    aliases = [{"name": name, "wwid": array.wwid(name)} for name in ("sbd", "vmstore", *luns)]
+    filesystems = [_STORE | {"device": "/dev/mapper/vmstore"}]
+    vms = [_linux("web1", 1)]
+    if "gfs" in luns:
+        filesystems.append(GFS2 | {"device": "/dev/mapper/gfs"})
+        vms.append(_boot_sector("gfs1") | {"filesystem": GFS2["name"]})
+    if "raw" in luns:
+        vms.append(_boot_sector("lun1", {"device": "/dev/mapper/raw", "size": "64MiB"}))
+    storage = {
+        "iscsi": {"initiator_prefix": array.INITIATORS, "targets": [target]},
+        "multipath": {"blacklist": {"devnodes": ["^ubd[a-z]"]}, "aliases": aliases},
+        "filesystems": filesystems,
+    }
+    sbd = _DEFAULT_SBD | {"devices": ["/dev/mapper/sbd"]}
+    more = {"libvirt": _LIBVIRT, "cib": _EAGER, "validate": {"failover": False}}
+    pillar = cluster(members, sbd, storage=storage, vms=vms, **more)
+    del pillar["kvmha"]["corosync"]
+    pillar["kvmha"]["fencing"]["fast_failover"] = True
     return pillar
 
 
