@@ -53,6 +53,11 @@ def test_the_resource_agents(tmp_path):
     assert [line for script in installed for line in findings(script)] == []
 
 
+def test_the_fence_agent(tmp_path):
+    (tmp_path / "agent").write_text(scripts.script("fence_kvmha"))
+    assert findings(tmp_path / "agent") == []
+
+
 def test_no_agent_declares_a_constant_twice(tmp_path):
     """shellcheck misses that, and bash goes on with the first value."""
     agents.install(tmp_path)

@@ -30,6 +30,10 @@ EXCEPTIONS = {
     "_utils/kvmha/stack/disks/disk_io.py": {
         "os.open(path, flags | os.O_CLOEXEC)": "a block device, which ``require`` has seen",
     },
+    "_utils/kvmha/unattended/fast_failover/requests.py": {
+        "os.open(_REQUESTS, os.O_RDWR)": "a pipe in root's folder",
+        "os.open(f'{RUN}/fence-answer.{int(agent)}', os.O_WRONLY | os.O_NONBLOCK)": "another one",
+    },
     "_pillar/kvmha_pillar.py": {
         "os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 384)": "loads no library, see there",
         "draft.replace": "below the master's configuration or cache",

@@ -1427,6 +1427,72 @@ case $action:$OCF_RESOURCE_INSTANCE in
 esac
 """
 
+SOURCES["fence_kvmha"] = r"""#!/bin/bash
+# Fences a dead host by SCSI persistent reservations, through the service kvmha-network-wait.
+# For any other host it fails at once, and Pacemaker goes on to SBD.
+# Installed by kvmha, which overwrites changes.
+source names.sh
+readonly run=${KVMHA_RUN:-$RUN}
+readonly PATIENCE=10 # seconds, as in the service
+
+metadata() {
+    printf '%s\n' '<?xml version="1.0"?>
+<resource-agent name="fence_kvmha" shortdesc="Fences a dead host by SCSI persistent reservations">
+<longdesc>Asks kvmha-network-wait to shut a dead host out of all LUNs, and to reset it by SBD.</longdesc>
+<vendor-url/>
+<parameters>
+<parameter name="action"><content type="string" default="reboot"/><shortdesc lang="en">Action</shortdesc></parameter>
+<parameter name="plug"><content type="string"/><shortdesc lang="en">Name of the host</shortdesc></parameter>
+</parameters>
+<actions><action name="off"/><action name="reboot"/><action name="monitor"/><action name="metadata"/></actions>
+</resource-agent>'
+}
+
+fail() {
+    echo "$1" >&2
+    exit 1
+}
+
+is_dead() {
+    local name
+    while read -r name; do
+        if [[ $name == "$host" ]]; then return 0; fi
+    done 2> /dev/null < "$run/dead-hosts"
+    return 1
+}
+
+# Both pipes are opened for reading and writing, which never blocks.
+fence() {
+    local answer pipe=$run/fence-answer.$$
+    if ! is_dead; then fail "$host is not silent on both the network and the SBD disks, so SBD fences it"; fi
+    trap 'rm -f "$run/fence-answer.$$"' EXIT
+    if ! mkfifo -m 600 "$pipe"; then fail "cannot create $pipe, so SBD fences $host"; fi
+    exec 3<> "$pipe" 4<> "$run/fence-requests"
+    echo "$action $host $$" >&4
+    if ! read -r -t "$PATIENCE" answer <&3; then answer="kvmha-network-wait does not respond"; fi
+    if [[ $answer != fenced ]]; then fail "SBD fences $host: $answer"; fi
+}
+
+action=reboot host=
+if [[ $1 == -o ]]; then
+    action=$2
+else
+    while IFS='=' read -r name value; do
+        case $name in
+            action) action=$value ;;
+            plug | nodename) host=$value ;;
+        esac
+    done
+fi
+
+case $action in
+    metadata) metadata ;;
+    monitor | validate-all) ;; # the status says whether a host is ready
+    off | reboot) fence ;;
+    *) fail "fence_kvmha has no action $action" ;;
+esac
+"""
+
 SOURCES["kvmha-boot"] = r"""#!/bin/bash
 # Brings this host back after a boot, however late its network and disks come.
 #   check     holds the cluster services back if they cannot start yet

@@ -28,6 +28,8 @@ class Entry(NamedTuple):
 _VM, _STORAGE, _UPLINK, _WATCHER = "VirtualDomain", "StorageWatch", "UplinkWatch", "the watcher"
 _SAFE, _AGAIN, _BOOT = "safe", "safe: it is written again", "a boot"
 
+_WAIT = "kvmha-network-wait"
+
 # fmt: off
 ENTRIES = (
     Entry("attribute", f"{state.KEEP}RESOURCE",
@@ -146,10 +148,22 @@ ENTRIES = (
           "`kvmha.network_work`", "kvmha-network-wait, the status", "the same command; it expires",
           "the announcement ends on this host"),
     Entry("file", "network-wait", "uptime at which the wait for the network ends",
-          "kvmha-network-wait", f"{_VM}, {_STORAGE}, {_UPLINK}", "it expires",
+          _WAIT, f"{_VM}, {_STORAGE}, {_UPLINK}", "it expires",
           "a failed guest check counts, and VMs move sooner"),
     Entry("file", "unanswered-pings", "members that corosync reaches, and pings do not",
-          "kvmha-network-wait", "the status", "their answer", "the status lacks the note"),
+          _WAIT, "the status", "their answer", "the status lacks the note"),
+    Entry("file", "fast-failover", "whether this host is ready for a fast failover, or why not",
+          _WAIT, "the status, drills", "the next change", "the status warns"),
+    Entry("file", "registered-luns", "LUNs that have had this host's key",
+          _WAIT, _WAIT, _BOOT, "**not safe**: a fenced host could register again"),
+    Entry("file", "admitted-disks", "SCSI disks that multipath may use",
+          _WAIT, "udev", "the next change", "the service writes it with the next new disk"),
+    Entry("file", "dead-hosts", "members that are silent on the network and on the SBD disks",
+          _WAIT, "fence_kvmha", "a sign of life; it expires", "SBD fences"),
+    Entry("file", "fence-requests", "a pipe; each request has one for its answer",
+          "fence_kvmha", _WAIT, _BOOT, "SBD fences until the service restarts"),
+    Entry("file", "guests-halted", "the QEMUs are stopped, since this host may be fenced",
+          _WAIT, _WAIT, "the proof that it is not", "a restarted service leaves them stopped"),
     Entry("file", "powering-off", "the power-off that this host takes part in",
           f"`kvmha poweroff`, {_WATCHER}", "the same", _BOOT, "**not safe** during a power-off"),
     Entry("file", "poweroff/REQUEST", "an accepted request to power off, and the time of the boot",

@@ -70,15 +70,16 @@ def write_at(path: str, offset: int, data: bytes) -> None:
         os.fsync(fd)
 
 
-def zero_sectors(path: str, offset: int, length: int) -> None:
-    """Zero whole sectors of a disk that other hosts write to.
+def write_sectors(path: str, offset: int, data: bytes) -> None:
+    """Write whole sectors of a disk that other hosts write to.
 
     The page cache is bypassed: it would write the sectors around them, too, as it last saw them.
     """
     direct = os.O_DIRECT if identity.number(path) else 0
     try:
-        with opened(path, os.O_RDWR | os.O_SYNC | direct) as fd, mmap.mmap(-1, length) as zeros:
-            os.pwrite(fd, zeros, offset)
+        with opened(path, os.O_RDWR | os.O_SYNC | direct) as fd, mmap.mmap(-1, len(data)) as buffer:
+            buffer.write(data)
+            os.pwrite(fd, buffer, offset)
     except OSError as error:
         raise KvmhaError(f"{path} cannot be written: {error.strerror}") from None
 

@@ -92,3 +92,8 @@ def slot_offsets(data: bytes, header: Header) -> dict[str, int]:
         if in_use == 1:
             offsets[name.split(b"\0")[0].decode(errors="replace")] = start
     return offsets
+
+
+def mailbox(message: str, sender: str, header: Header) -> bytes:
+    """Return the sector that delivers one of ``MESSAGES``. It has the layout of a slot."""
+    return _SLOT.pack(MESSAGES.index(message), sender.encode()).ljust(header.sector_size, b"\0")

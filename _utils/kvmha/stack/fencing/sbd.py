@@ -236,7 +236,7 @@ def free_slot(device: str, node: str) -> None:
     header, _ = read_disk(device)
     offsets = format_sbd.slot_offsets(disk_io.read(device, 0, header.length), header)
     if node in offsets:
-        disk_io.zero_sectors(device, offsets[node], 2 * header.sector_size)
+        disk_io.write_sectors(device, offsets[node], bytes(2 * header.sector_size))
 
 
 def unprepared(spec: ClusterSpec) -> list[str]:

@@ -14,8 +14,8 @@ class Agents(Handler):
         return agent_install.plan(self.here.cluster)
 
     def apply(self, expect: str | None) -> Plan:
-        runner, node = self.here.runner, self.here.node
-        return self.plan().carry_out(expect, lambda: agent_install.apply(runner, node))
+        runner, spec, node = self.here.runner, self.here.cluster, self.here.node
+        return self.plan().carry_out(expect, lambda: agent_install.apply(runner, spec, node))
 
 
 class Memory(Handler):

@@ -26,7 +26,7 @@ class Services(Handler):
         if at_boot:
             boot.install(runner)
         if wait:
-            network_wait.apply(runner, self.here.cluster)
+            network_wait.apply(runner, self.here.cluster, self.here.node)
         boot.require_startable()
         is_new = bool(units and self.here.deployment.get("new")) and not host.was_node()
         with start_delay(runner, skip=is_new):  # a cluster that has never run fences nobody
@@ -43,7 +43,7 @@ class Services(Handler):
         cluster = self.here.cluster
         links = dlm.plan() if cluster.storage.uses_dlm else Plan()
         at_boot = Plan() if "services" in cluster.as_found else boot.plan()
-        wait = network_wait.plan(self.here.runner, cluster)
+        wait = network_wait.plan(self.here.runner, cluster, self.here.node)
         return links, at_boot, wait, plan_units(self.here)
 
 

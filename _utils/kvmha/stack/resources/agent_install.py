@@ -8,6 +8,7 @@ from kvmha.core import files
 from kvmha.core.plan import Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.agents import scripts
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.resources.agents import (
@@ -23,6 +24,7 @@ from kvmha.stack.resources.agents import (
 from kvmha.stack.resources.storage_watch import watched
 
 FOLDER = Path("/usr/lib/ocf/resource.d/kvmha")
+FENCE_AGENT = Path("/usr/sbin/fence_kvmha")  # Pacemaker looks nowhere else
 _SCRIPTS = {
     "Retry": retry.SCRIPT,
     "VirtualDomain": virtual_domain.SCRIPT,
@@ -36,16 +38,20 @@ _SCRIPTS = {
 
 def plan(spec: ClusterSpec) -> Plan:
     """Plan to install missing or outdated resource agents; a cluster without storage needs none."""
-    if not watched(spec):
-        return Plan()
-    found = {name: files.read(FOLDER / name) for name in _SCRIPTS}
+    wanted = {FOLDER / name: text for name, text in _SCRIPTS.items()} if watched(spec) else {}
+    wanted |= _fence_agent(spec)
+    found = {path: files.read(path) for path in wanted}
     return Plan(
         tuple(
-            Change.between(f"file:{FOLDER / name}", text and "another version", "resource agent")
-            for name, text in found.items()
-            if text != _SCRIPTS[name]
+            Change.between(f"file:{path}", text and "another version", "resource agent")
+            for path, text in found.items()
+            if text != wanted[path]
         )
     )
+
+
+def _fence_agent(spec: ClusterSpec) -> dict[Path, str]:
+    return {FENCE_AGENT: scripts.script(FENCE_AGENT.name)} if spec.fencing.fast_failover else {}
 
 
 def install(folder: Path) -> None:
@@ -55,12 +61,14 @@ def install(folder: Path) -> None:
         files.write(folder / name, script, mode=0o755)
 
 
-def apply(runner: Runner, node: str) -> None:
+def apply(runner: Runner, spec: ClusterSpec, node: str) -> None:
     """Install the agents, then reprobe each resource whose agent was missing on ``node``.
 
     Until that reprobe, Pacemaker bans the resource from the node.
     """
     install(FOLDER)
+    for path, script in _fence_agent(spec).items():
+        files.write(path, script, mode=0o755)
     text = pacemaker.query(runner)
     for resource in switch.not_installed(cib.parse(text), node) if text else ():
         runner.run(["crm_resource", "--refresh", "--resource", resource, "--node", node])

@@ -6,6 +6,7 @@ import ipaddress
 import os
 import socket
 import struct
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 
@@ -27,12 +28,15 @@ class Pings:
         self._identifier = os.getpid() & 0xFFFF
         self._sequence = 0
         self._misses: dict[str, int] = {}
+        self._first_miss: dict[str, float] = {}
 
     def send(self, addresses: Iterable[str]) -> None:
         """Begin a round. Addresses that are left out are forgotten."""
         self._sequence = (self._sequence + 1) & 0xFFFF
         self._misses = {address: self._misses.get(address, 0) + 1 for address in addresses}
-        for address in self._misses:
+        for address, misses in self._misses.items():
+            if misses == 1:
+                self._first_miss[address] = time.monotonic()
             version = ipaddress.ip_address(address).version
             with suppress(OSError):  # such as no route: that is silence too
                 self._socket(version).sendto(self._request(version), (address, 0))
@@ -49,6 +53,10 @@ class Pings:
     def misses(self, addresses: Iterable[str]) -> int:
         """Return the number of rounds since any of ``addresses`` has answered."""
         return min((self._misses.get(address, 0) for address in addresses), default=0)
+
+    def silent_since(self, addresses: Iterable[str]) -> float:
+        """Return since when none of ``addresses``, which are silent, has answered."""
+        return max(self._first_miss[address] for address in addresses)
 
     def _socket(self, version: int) -> socket.socket:
         if version not in self._sockets:

@@ -56,9 +56,14 @@ class Ring:
         return int(self.keys[_TOKEN]) * MILLISECOND
 
     @property
-    def is_lengthened(self) -> bool:
+    def is_changed(self) -> bool:
         """Whether this service has changed the consensus timeout."""
-        return NORMAL in self.keys or self.keys[_IN_USE] in _LONG
+        return NORMAL in self.keys or self.is_long
+
+    @property
+    def is_long(self) -> bool:
+        """Whether the consensus timeout is that of a wait."""
+        return self.keys[_IN_USE] in _LONG
 
 
 def read(runner: Runner) -> Ring | None:
@@ -84,7 +89,7 @@ def parse(keys: Mapping[str, str]) -> Ring:
     return Ring(own, tuple(others), len(listed), keys.get(_QNETD, ""), keys)
 
 
-def lengthen(runner: Runner, ring: Ring, wait: timedelta) -> None:
+def set_timeout(runner: Runner, ring: Ring, wait: timedelta) -> None:
     """Set the consensus timeout, which corosync reads when it next loses the token.
 
     The normal value is kept in the map itself, for a restart of this service and for plans.
@@ -97,7 +102,7 @@ def lengthen(runner: Runner, ring: Ring, wait: timedelta) -> None:
         _change(runner, "-s", _CONSENSUS, "u32", milliseconds)
 
 
-def shorten(runner: Runner, ring: Ring) -> None:
+def restore(runner: Runner, ring: Ring) -> None:
     """Restore the normal consensus timeout. A wait that has begun keeps its length."""
     if normal := ring.keys.get(NORMAL, "").removeprefix("consensus="):
         _change(runner, "-s", _CONSENSUS, "u32", normal)

@@ -1,12 +1,14 @@
-"""The loop of the service. Its arguments: the number of SBD disks, and ``always`` or ``announced``.
+"""The loop of the service.
 
-The journal has each change between these states:
+Its arguments: the number of SBD disks, ``always`` or ``announced``, and for the fast failover the
+file with its settings. The journal has each change between these states:
 
 * ``off``: corosync does not respond.
 * ``watching``: all members answer pings.
 * ``asking``: a member has just fallen silent, and the hosts compare their reports.
 * ``declining``: corosync drops the silent member after the normal timeouts.
 * ``waiting``: the guard is armed, and the consensus timeout is long.
+* ``hurrying``: the silent members are dead, and the consensus timeout is short.
 * ``restoring``: the timeout is normal again. The guard stays until corosync is seen not to wait.
 
 Timeout and guard are read from corosync and sbd, so a restarted service continues.
@@ -20,6 +22,7 @@ import signal
 import sys
 import time
 from collections.abc import Sequence
+from datetime import timedelta
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.runner import Runner
@@ -27,7 +30,10 @@ from kvmha.core.values import SECOND, ZERO
 from kvmha.core.wait import pause
 from kvmha.stack.corosync import network_marks
 from kvmha.stack.corosync.desired_network_wait import ANNOUNCED_WAIT
+from kvmha.stack.services import fast_failover_settings
+from kvmha.stack.services.fast_failover_settings import Settings
 from kvmha.unattended import systemd
+from kvmha.unattended.fast_failover.coordinator import FastFailover
 from kvmha.unattended.network_wait import guard, ring
 from kvmha.unattended.network_wait.decision import Decision, Report, decide
 from kvmha.unattended.network_wait.pings import MISSES, Pings
@@ -49,12 +55,16 @@ _NO_WAIT = Decision(ZERO, "all members answer")
 class Service:
     """Pings the members, and adjusts corosync's consensus timeout before the token is lost."""
 
-    def __init__(self, runner: Runner, disk_count: int, *, needs_announcement: bool) -> None:
+    def __init__(
+        self, runner: Runner, disk_count: int, fast: Settings | None, *, needs_announcement: bool
+    ) -> None:
         self._runner, self._disk_count = runner, disk_count
         self._needs_announcement = needs_announcement
         self._pings, self._witness, self._exchange = Pings(), Witness(), Exchange(disk_count)
         self._ring: Ring | None = None
         self._sbd = guard.find()
+        self._fast = FastFailover(fast, self._exchange, self._sbd) if fast else None
+        self._hurry = ZERO
         self._next_look = 0.0
         self._silent: list[Member] = []
         self._blind: set[str] = set()
@@ -79,11 +89,18 @@ class Service:
         self._remember_outage()
         if self._ring and self._decision.wait and not before.wait:
             self._token_lost_by = time.monotonic() + self._ring.token.total_seconds()
-        if before.wait != self._decision.wait and not is_due:
+        hurried, self._hurry = self._hurry, self._judge_deaths()
+        if (before.wait, hurried) != (self._decision.wait, self._hurry) and not is_due:
             self._look()
         elif not is_due:
             return
         self._act()
+
+    @property
+    def may_end(self) -> bool:
+        """Whether nothing is left that only this service undoes."""
+        is_changed = self._ring and self._ring.is_changed
+        return not (self.is_armed or is_changed or (self._fast and self._fast.is_needed))
 
     # --- observing -------------------------------------------------------------------------
 
@@ -94,8 +111,8 @@ class Service:
             self._witness.refresh(self._ring.qnetd)
         self._note_blindness()
         self._silent = self._silent_members()
-        is_busy = self._silent or self.is_armed or (self._ring and self._ring.is_lengthened)
-        if is_busy:
+        is_busy = self._silent or self.is_armed or (self._ring and self._ring.is_changed)
+        if is_busy or self._fast:
             self._sbd = guard.find()
         self._next_look = time.monotonic() + (_BUSY if is_busy else _CALM)
 
@@ -149,14 +166,7 @@ class Service:
         return self._decide_on_silence(self._ring)
 
     def _decide_on_silence(self, current: Ring) -> Decision:
-        members, witnesses = 1 + len(current.others), self._witnesses()
-        own = Report(
-            hears_majority=2 * (members - len(self._silent)) > members,
-            reaches_witness=bool(witnesses) and self._pings.misses(witnesses) < MISSES,
-            is_unsettled=time.monotonic() < self._unsettled_until,
-            is_announced=network_marks.announced_seconds() > 0,
-        )
-        silent = [member.name for member in self._silent]
+        own, silent = self._report(), [member.name for member in self._silent]
         if self._needs_announcement and not own.is_announced:
             return self._without_reports(Decision(ZERO, "this cluster waits only if announced"))
         if not self._disk_count and not self._sbd.is_running:  # nothing shows who lives
@@ -164,14 +174,35 @@ class Service:
         if not self._sbd.slots or not self._sbd.watcher:
             return self._without_reports(Decision(ZERO, "sbd watches no disk, or not corosync"))
         self._exchange.publish(current.node_id, own, self._sbd.slots)
-        if (by_id := self._exchange.reports()) is None:
+        if (by_id := self._exchange.reports(self._silent_since(_ROUND))) is None:
             return decide(own, silent, None)
         reports = {it.name: by_id[it.node_id] for it in self._others() if it.node_id in by_id}
         return decide(own, silent, reports)
 
+    def _report(self) -> Report:
+        members, witnesses = 1 + len(self._others()), self._witnesses()
+        return Report(
+            hears_majority=2 * (members - len(self._silent)) > members,
+            reaches_witness=bool(witnesses) and self._pings.misses(witnesses) < MISSES,
+            is_unsettled=time.monotonic() < self._unsettled_until,
+            is_announced=bool(self._silent) and network_marks.announced_seconds() > 0,
+        )
+
+    def _silent_since(self, margin: float = 0.0) -> dict[int, float]:
+        """``margin`` is for a write that was on its way when a host died."""
+        return {it.node_id: self._pings.silent_since(it.addresses) + margin for it in self._silent}
+
     def _without_reports(self, decision: Decision) -> Decision:
-        self._exchange.stop()
+        if not self._fast:
+            self._exchange.stop()
         return decision
+
+    def _judge_deaths(self) -> timedelta:
+        """Return the short consensus timeout if all silent members are dead, or else zero."""
+        if not self._fast:
+            return ZERO
+        members = [member.node_id for member in self._others()]
+        return self._fast.round(self._sbd, self._report(), members, self._silent_since())
 
     def _remember_outage(self) -> None:
         """Stay unsettled from an outage until a minute after the last member's return."""
@@ -189,10 +220,13 @@ class Service:
         if not self._ring:
             self.is_armed = self.is_armed and self._sbd.is_running
             self._enter("off", "corosync does not respond")
+        elif self._hurry:
+            ring.set_timeout(self._runner, self._ring, self._hurry)
+            self._enter("hurrying", reason)
         elif wait:
             self.is_armed, self._since_shortened = True, Token()
             guard.arm(self._sbd)
-            ring.lengthen(self._runner, self._ring, wait)
+            ring.set_timeout(self._runner, self._ring, wait)
             self._enter("waiting", f"up to {wait // SECOND} s: {reason}")
             network_marks.record_wait(wait // SECOND)
         elif not self._restore(self._ring):
@@ -206,9 +240,9 @@ class Service:
 
     def _restore(self, current: Ring) -> bool:
         """Return True once all is normal. A wait that has begun keeps its length, and its guard."""
-        if current.is_lengthened:
-            self.is_armed, self._since_shortened = True, Token()
-            ring.shorten(self._runner, current)
+        if current.is_changed:
+            self.is_armed, self._since_shortened = self.is_armed or current.is_long, Token()
+            ring.restore(self._runner, current)
             return False
         if self.is_armed:
             if not self._since_shortened.goes_round(self._runner, current):
@@ -225,14 +259,15 @@ class Service:
             self._logged = line
 
 
-def main(disk_count: str, when: str) -> None:
+def main(disk_count: str, when: str, settings: str = "") -> None:
     """Run until SIGTERM, and then until all is normal. A kill leaves the guard armed."""
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    service = Service(Runner(), int(disk_count), needs_announcement=when == "announced")
+    fast = fast_failover_settings.read(settings) if settings else None
+    service = Service(Runner(), int(disk_count), fast, needs_announcement=when == "announced")
     feed_watchdog, quiet_until = systemd.watchdog(), 0.0
     signal.signal(signal.SIGTERM, lambda *_: setattr(service, "is_ending", True))
     network_marks.record_unanswered(())
-    while service.is_armed or not service.is_ending:
+    while not (service.is_ending and service.may_end):
         feed_watchdog()
         try:
             service.round()

@@ -26,7 +26,7 @@ def begin(here: NodeContext, seconds: int) -> None:
     if not 0 < seconds <= LONGEST_WORK:
         raise KvmhaError(f"seconds: {seconds} is not between 1 and {LONGEST_WORK}")
     if not services.is_active(here.runner, network_wait.UNIT):
-        network_wait.apply(here.runner, here.cluster)
+        network_wait.apply(here.runner, here.cluster, here.node)
     network_marks.announce(seconds)
 
 
