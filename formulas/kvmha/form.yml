@@ -105,7 +105,8 @@ kvmha:
         $default: ''
         $match: (\d+(\.\d+)? *(ms|s|min|h))?
         $help: 'Maximum random delay before a node is fenced. Default: 30s with two nodes, otherwise none.
-          At least 0s. For example 30s.'
+          With two nodes and ''fast_failover'', it is a fixed delay for the first node. At least 0s. For
+          example 30s.'
   corosync:
     $name: Corosync
     $type: group

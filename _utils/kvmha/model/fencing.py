@@ -49,7 +49,7 @@ class Sbd:
     delay_max: timedelta | None = field(
         "duration",
         "Maximum random delay before a node is fenced. Default: 30s with two nodes, otherwise "
-        "none.",
+        "none. With two nodes and `fast_failover`, it is a fixed delay for the first node.",
         default=None,
         minimum=timedelta(0),
         example="30s",
@@ -168,7 +168,7 @@ class Fencing:
     priority_delay: timedelta | None = field(
         "duration",
         "Delay before fencing the node whose resources have the higher priority, so that it wins "
-        "a fencing race. Default: 60s with two nodes, otherwise none.",
+        "a fencing race. Default: 60s with two nodes and no `fast_failover`, otherwise none.",
         default=None,
         minimum=timedelta(0),
         example="60s",

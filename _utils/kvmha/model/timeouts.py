@@ -13,6 +13,7 @@ from kvmha.core.values import MILLISECOND, SECOND, ZERO, duration, rounded_down,
 from kvmha.model.cluster import ClusterSpec
 
 _COEFFICIENT = timedelta(milliseconds=650)  # corosync.conf(5), token_coefficient
+FAST_TOKEN = timedelta(seconds=4)  # the token timeout with fencing.fast_failover
 _STONITH_LEAST = timedelta(seconds=60)
 _START_LEAST = timedelta(seconds=90)
 _DELAY_MAX = timedelta(seconds=30)
@@ -57,7 +58,8 @@ def derive(spec: ClusterSpec) -> Timeouts:
 
     ``token`` and ``consensus`` are the effective values. With a nodelist, corosync adds
     ``token_coefficient`` (650 ms by default) to the token for every node beyond two. Consensus
-    defaults to 1.2 times the result.
+    defaults to 1.2 times the result. With ``fencing.fast_failover``, the token is ``FAST_TOKEN``
+    and consensus makes up the same sum, so no other timeout changes (ADR 111).
 
     ``stonith_timeout`` and ``delay_start`` are calculated from the configured token instead, to
     match crmsh exactly. crmsh reports an error if one of them is below its own result, and a
@@ -72,6 +74,10 @@ def derive(spec: ClusterSpec) -> Timeouts:
     membership = written + (spec.corosync.consensus or least_consensus(written))
     coefficient = spec.corosync.totem.token_coefficient
     token = written + max(count - 2, 0) * (_COEFFICIENT if coefficient is None else coefficient)
+    consensus = spec.corosync.consensus or least_consensus(token)
+    if spec.fencing.fast_failover:
+        token, consensus = FAST_TOKEN, token + consensus - FAST_TOKEN
+    has_priority = are_two(spec) and not spec.fencing.fast_failover
     watchdog = sbd.watchdog_timeout if sbd else ZERO
     twice = 2 * watchdog  # msgwait with disks, stonith-watchdog-timeout without
     random = _configured_or(sbd.delay_max if sbd else ZERO, _DELAY_MAX if are_two(spec) else ZERO)
@@ -80,7 +86,7 @@ def derive(spec: ClusterSpec) -> Timeouts:
     delay_start = _round_up_to_seconds(membership + delay_max + twice) if sbd else ZERO
     return Timeouts(
         token=token,
-        consensus=spec.corosync.consensus or least_consensus(token),
+        consensus=consensus,
         membership=membership,
         watchdog=watchdog,
         msgwait=twice if spec.fencing.disks else ZERO,
@@ -90,7 +96,7 @@ def derive(spec: ClusterSpec) -> Timeouts:
         ),
         delay_max=delay_max,
         priority_delay=_configured_or(
-            spec.fencing.priority_delay, _PRIORITY_DELAY if are_two(spec) else ZERO
+            spec.fencing.priority_delay, _PRIORITY_DELAY if has_priority else ZERO
         ),
         delay_start=delay_start,
         start_limit=max(_with_reserve(delay_start), _START_LEAST) if sbd else ZERO,
@@ -110,6 +116,14 @@ def are_two(spec: ClusterSpec) -> bool:
     A qdevice prevents that: it gives its vote to one node, and the other does not fence.
     """
     return len(spec.nodes) == 2 and not spec.corosync.quorum.device.model
+
+
+def sbd_delay_parameter(spec: ClusterSpec) -> str:
+    """Return the parameter of the SBD resource that holds ``delay_max``.
+
+    Two nodes with a fast failover have no priority delay, so a fixed delay picks the winner.
+    """
+    return "pcmk_delay_base" if spec.fencing.fast_failover and are_two(spec) else "pcmk_delay_max"
 
 
 def disk_loss_resets(spec: ClusterSpec) -> bool:
@@ -197,7 +211,7 @@ def node_notes(spec: ClusterSpec) -> tuple[str, ...]:
     watchdog, msgwait = f"2 * watchdog {duration(times.watchdog)}", duration(times.msgwait)
     start = f"token + consensus {duration(times.membership)} + "
     if times.delay_max:
-        start += f"pcmk_delay_max {duration(times.delay_max)} + "
+        start += f"{sbd_delay_parameter(spec)} {duration(times.delay_max)} + "
     start += f"msgwait {msgwait}" if sbd.devices else watchdog
     lines = [
         f"SBD_DELAY_START {duration(times.delay_start)} = {start}",
@@ -223,7 +237,7 @@ def cluster_notes(spec: ClusterSpec) -> tuple[str, ...]:
             f" {duration(times.watchdog)}"
         )
     if times.delay_max:
-        lines.append(f"pcmk_delay_max {duration(times.delay_max)}: {_TWO}")
+        lines.append(f"{sbd_delay_parameter(spec)} {duration(times.delay_max)}: {_TWO}")
     if times.priority_delay:
         lines.append(f"priority-fencing-delay {duration(times.priority_delay)}: {_TWO}")
     return tuple(lines)

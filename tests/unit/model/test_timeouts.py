@@ -181,3 +181,11 @@ def test_formulas_without_disks_name_the_watchdog():
         " 11s",
         "stonith-watchdog-timeout 10s = 2 * watchdog 5s",
     )
+
+
+@given(nodes=st.integers(2, 16), token=st.integers(4, 60), more=st.none() | st.integers(0, 60))
+def test_fast_failover_keeps_the_sum_and_all_other_timeouts(nodes, token, more):
+    consensus = None if more is None else (2 * token + more) * SECOND
+    off, on = (derive(spec(nodes, token, 15, consensus, fast_failover=it)) for it in (False, True))
+    rest = off.token + off.consensus - 4 * SECOND
+    assert on == dataclasses.replace(off, token=4 * SECOND, consensus=rest, priority_delay=ZERO)

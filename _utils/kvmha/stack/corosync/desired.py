@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from kvmha.core.values import MILLISECOND, SECOND
+from kvmha.core.values import MILLISECOND, SECOND, ZERO
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.model.corosync import Corosync
@@ -195,7 +195,7 @@ def _matching_section(candidates: list[Section], desired: Section, path: str) ->
 
 
 def _set_cluster_settings(builder: _Builder, spec: ClusterSpec) -> None:
-    corosync = spec.corosync
+    corosync = _with_fast_token(spec) if spec.fencing.fast_failover else spec.corosync
     transport = "knet" if corosync.knet else corosync.transport
     builder.set("totem.version", "2")
     builder.set("totem.cluster_name", spec.cluster.name)
@@ -210,6 +210,8 @@ def _set_cluster_settings(builder: _Builder, spec: ClusterSpec) -> None:
         secauth = () if corosync.totem.secauth is not None else ("totem.secauth",)
         for path in ("totem.crypto_cipher", "totem.crypto_hash", *secauth):
             builder.set(path, None)
+    if corosync.totem.token_coefficient is None and _has_fast_token(builder.document):
+        builder.set("totem.token_coefficient", None)
     if corosync.consensus is None:
         builder.set("totem.consensus", None)
     builder.fill(builder.document, settings)
@@ -228,6 +230,25 @@ def _set_cluster_settings(builder: _Builder, spec: ClusterSpec) -> None:
         builder.set("quorum.two_node", "1" if _has_two_votes(builder.document, spec) else None)
     builder.keep("logging.to_syslog", "yes")
     builder.keep("logging.timestamp", "on")
+
+
+def _with_fast_token(spec: ClusterSpec) -> Corosync:
+    """Return the pillar's ``corosync`` with the timeouts of ``fencing.fast_failover``."""
+    times = timeouts.derive(spec)
+    totem = dataclasses.replace(spec.corosync.totem, token_coefficient=ZERO)
+    return dataclasses.replace(
+        spec.corosync, token=times.token, consensus=times.consensus, totem=totem
+    )
+
+
+def _has_fast_token(document: Section) -> bool:
+    """Return True if ``document`` has the timeouts that ``_with_fast_token`` writes."""
+    values = format_conf.flatten(document)
+    return (
+        values.get("totem.token") == str(timeouts.FAST_TOKEN // MILLISECOND)
+        and values.get("totem.token_coefficient") == "0"
+        and "totem.consensus" in values
+    )
 
 
 def _fit_device(builder: _Builder, spec: ClusterSpec) -> None:

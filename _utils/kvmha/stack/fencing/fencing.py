@@ -13,7 +13,7 @@ from kvmha.core.runner import Runner
 from kvmha.core.values import SECOND
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import LOST, SBD
+from kvmha.model.fencing import LOST, RESERVATION, SBD
 from kvmha.stack.fencing import fencer, sbd
 from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
@@ -65,6 +65,8 @@ def _lost_disks(spec: ClusterSpec) -> list[str]:
 
 def _expected_devices(spec: ClusterSpec) -> list[str]:
     names = [f"fencing-{device.name}" for device in spec.fencing.devices]
+    if spec.fencing.fast_failover:
+        names.insert(0, f"fencing-{RESERVATION}")
     if spec.fencing.disks:
         names.insert(0, f"fencing-{SBD}")
     return [*names, *([fencer.WATCHDOG] if spec.fencing.diskless else [])]

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import SBD
+from kvmha.model.fencing import RESERVATION, SBD
 from kvmha.model.rule_helpers import repeated, repeated_in
 from kvmha.model.rules import rule
 from kvmha.stack.resources.overlay import flatten
@@ -52,11 +52,12 @@ def every_node_can_be_fenced(spec: ClusterSpec) -> Iterator[Problem]:
 
 @rule()
 def fencing_device_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
-    """Require unique fencing device names; ``sbd`` and ``watchdog`` are reserved."""
+    """Require unique fencing device names; those of kvmha's own devices are reserved."""
     devices, hint = spec.fencing.devices, "choose another name"
     yield from repeated_in(_DEVICES, devices, hint=hint, code="FENCING_NAME_DUPLICATE")
+    taken = (SBD, "watchdog", RESERVATION) if spec.fencing.fast_failover else (SBD, "watchdog")
     for i, device in enumerate(devices):
-        if device.name in (SBD, "watchdog"):
+        if device.name in taken:
             place, message = f"{_DEVICES}[{i}].name", f"the device name {device.name} is reserved"
             yield Problem(place, message, hint, "FENCING_NAME_TAKEN")
 

@@ -21,6 +21,7 @@ from kvmha.stack.resources.agents import (
     uplink_watch,
     virtual_domain,
 )
+from kvmha.stack.resources.fencing import RESERVATION_AGENT
 
 _PRIMITIVES = ("primitive", "template")
 # kvmha's agents are planned before they are installed: use the stock agent's metadata, if any.
@@ -32,6 +33,7 @@ _DESCRIBED_BY = {
     lvmlockd.AGENT: lvmlockd.STOCK,
     storage_watch.AGENT: "",
     uplink_watch.AGENT: "",
+    f"stonith:{RESERVATION_AGENT}": "",
 }
 
 

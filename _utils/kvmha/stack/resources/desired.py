@@ -61,6 +61,7 @@ def build(
     return replace(
         desired,
         gone=(CLONE,) if whole and not has_watch else (),
+        own_fence_agent="" if "fencing" in spec.as_found else fencing.RESERVATION_AGENT,
         owners=owners(spec),
         aside=former(spec),
         initial=initial(spec),
@@ -143,7 +144,7 @@ def initial(spec: ClusterSpec) -> tuple[tuple[str, str], ...]:
 def _former_fencing(spec: ClusterSpec) -> Iterator[Former]:
     """Yield the obsolete fencing settings, which kvmha sets for another node count or SBD mode."""
     if "fencing" not in spec.as_found:
-        yield from (Former(*setting) for setting in fencing.former(spec))
+        yield from fencing.former(spec)
 
 
 def _former_params(spec: ClusterSpec) -> Iterator[Former]:

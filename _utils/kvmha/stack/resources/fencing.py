@@ -11,11 +11,13 @@ from kvmha.model.cib import FencingLevel
 from kvmha.model.cib.parts import NvSet
 from kvmha.model.cib.resources import Resource
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import SBD, FencingDevice
+from kvmha.model.fencing import RESERVATION, SBD, FencingDevice
+from kvmha.stack.pacemaker.cib.document import Former
 from kvmha.stack.resources import fencing_order
 from kvmha.stack.resources.parts import op, values
 
 SBD_ID = f"fencing-{SBD}"
+RESERVATION_ID, RESERVATION_AGENT = f"fencing-{RESERVATION}", "fence_kvmha"
 # Each SBD agent's parameter for its disks. Without it, external/sbd reads the node's sbd settings.
 DISK_PARAMS = {"fence_sbd": "devices", "external/sbd": "sbd_device"}
 
@@ -61,7 +63,25 @@ def rsc_defaults(spec: ClusterSpec) -> dict[str, str]:
 def devices(spec: ClusterSpec, agent: str) -> list[Resource]:
     """Return the fencing devices; ``agent`` is the platform's ``stonith`` type for SBD."""
     disks = [_sbd_device(spec, agent)] if spec.fencing.disks else []
-    return [*disks, *(_device(spec, device) for device in spec.fencing.devices)]
+    fast = [_reservation_device(spec)] if spec.fencing.fast_failover else []
+    return [*disks, *fast, *(_device(spec, device) for device in spec.fencing.devices)]
+
+
+def _reservation_device(spec: ClusterSpec) -> Resource:
+    """Return the resource that fences a dead host by SCSI reservations. See ADR 111."""
+    params = {
+        "pcmk_host_list": " ".join(node.name for node in spec.nodes),
+        "pcmk_host_check": "static-list",
+        # The agent refuses a host that is not dead. SBD must then follow at once.
+        "pcmk_reboot_retries": "1",
+        "pcmk_off_retries": "1",
+    }
+    return Resource(
+        id=RESERVATION_ID,
+        agent=f"stonith:{RESERVATION_AGENT}",
+        params=values(params),
+        ops=(op("start", "60s"), op("monitor", "60s", interval="120s")),
+    )
 
 
 def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
@@ -71,12 +91,10 @@ def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
     has failed on all nodes (``cib_device_update`` in Pacemaker's fencer).
     """
     disks = {"devices": ",".join(spec.fencing.disks)} if agent == "fence_sbd" else {}
-    delay = timeouts.derive(spec).delay_max
-    delays = {"pcmk_delay_max": _seconds(delay)} if delay else {}
     return Resource(
         id=SBD_ID,
         agent=f"stonith:{agent}",
-        params=values({**disks, **delays, **_BY_LIST}),
+        params=values({**disks, **_sbd_delay(spec), **_BY_LIST}),
         meta=values(_RECOVERY),
         ops=(
             op("start", "60s"),
@@ -85,6 +103,19 @@ def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
             op("stop", "120s"),
         ),
     )
+
+
+def _sbd_delay(spec: ClusterSpec) -> dict[str, str]:
+    """Return the delay that keeps two nodes from fencing each other with SBD."""
+    delay, name = timeouts.derive(spec).delay_max, timeouts.sbd_delay_parameter(spec)
+    if not delay:
+        return {}
+    if name in DELAY_MAX:
+        return {name: _seconds(delay)}
+    first, second = (node.name for node in spec.nodes)
+    # Pacemaker takes the first entry that its target begins with, so host1 also matches host10.
+    exception = f"{second}:0s;" if second.lower().startswith(first.lower()) else ""
+    return {name: f"{exception}{first}:{_seconds(delay)}"}
 
 
 def _device(spec: ClusterSpec, device: FencingDevice) -> Resource:
@@ -138,11 +169,11 @@ def _device_id(spec: ClusterSpec, name: str) -> str:
     return "watchdog" if name == SBD and spec.fencing.diskless else resource_id(name)
 
 
-def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str | None]]:
+def former(spec: ClusterSpec) -> Iterator[Former]:
     """Yield each obsolete fencing setting, so that it can be removed from the CIB.
 
-    Each item has the CIB section or resource id, the XML tag of the attribute set, the setting's
-    name, and its value. The two-node delays are obsolete unless there are two nodes and no qdevice.
+    The two-node delays are obsolete unless there are two nodes and no qdevice. A fast failover has
+    other delays, which come and go with its resource.
 
     Without diskless SBD, ``stonith-watchdog-timeout`` is obsolete too. Its value is given as None,
     which matches any value, because Pacemaker exits if it is set and SBD does not run.
@@ -157,9 +188,14 @@ def former(spec: ClusterSpec) -> Iterator[tuple[str, str, str, str | None]]:
                 for device in spec.fencing.devices
             ),
         ):
-            yield from ((owner, tag, name, value) for name, value in params.items())
+            yield from (Former(owner, tag, name, value) for name, value in params.items())
+    if spec.fencing.fast_failover:
+        yield Former("crm_config", "cluster_property_set", "priority-fencing-delay")
+        yield Former("rsc_defaults", "meta_attributes", "priority", PRIORITY["priority"])
+        yield Former(SBD_ID, "instance_attributes", "pcmk_delay_max")
+    yield Former(SBD_ID, "instance_attributes", "pcmk_delay_base", beside=RESERVATION_AGENT)
     if not spec.fencing.diskless:
-        yield "crm_config", "cluster_property_set", "stonith-watchdog-timeout", None
+        yield Former("crm_config", "cluster_property_set", "stonith-watchdog-timeout")
 
 
 def resource_id(name: str) -> str:

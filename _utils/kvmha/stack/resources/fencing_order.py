@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import SBD, Level
+from kvmha.model.fencing import RESERVATION, SBD, Level
 from kvmha.stack.resources.overlay import flatten
 
 # Agents that cut a node off from disks: it has to be unfenced before anything starts there
@@ -38,19 +38,22 @@ def levels_of(spec: ClusterSpec, node: str) -> list[tuple[str, ...]]:
 
 
 def _default_levels(spec: ClusterSpec, node: str) -> list[Level]:
-    """Return levels that try SBD first and the boards last; none for a node without a board.
+    """Return levels that try the reservation, then SBD, and the boards last.
 
     Without levels, Pacemaker may try a board that has lost power first, and wait for its timeout.
+    A node needs none if it has neither a board nor the reservation of ``fencing.fast_failover``.
     Levels also decide which devices unfence a node, so a node with such a device gets none.
     """
     devices = [device for device in spec.fencing.devices if node in device.targets]
     is_board = set(boards(spec)).__contains__
     names = sorted((device.name for device in devices), key=is_board)
-    if not any(map(is_board, names)) or any(device.agent in UNFENCING for device in devices):
+    first = (RESERVATION, SBD) if spec.fencing.fast_failover else (SBD,)
+    needs_order = spec.fencing.fast_failover or any(map(is_board, names))
+    if not needs_order or any(device.agent in UNFENCING for device in devices):
         return []
     return [
         Level(nodes=(node,), level=number, devices=(name,))
-        for number, name in zip(_LEVELS, (SBD, *names), strict=False)
+        for number, name in zip(_LEVELS, (*first, *names), strict=False)
     ]
 
 

@@ -73,3 +73,10 @@ def test_the_default_levels_go_with_the_sbd_disks(pillar):
     pillar["fencing"]["levels"] = [{"nodes": ["kvm-b"], "level": 2, "devices": ["ipmi-b"]}]
     diskless = deployed(with_disks, pillar, gone=("fencing-sbd",))
     assert etree.fromstring(diskless).xpath("//fencing-level/@id") == ["fl-kvm-b-2"]
+
+
+def test_the_delay_of_the_first_node_spares_one_whose_name_begins_alike(example):
+    pillar = example("minimal")
+    pillar["fencing"]["fast_failover"] = True
+    pillar["nodes"][1]["name"] = "ha-host10"
+    assert 'value="ha-host10:0s;ha-host1:30s"' in deployed(document.EMPTY, pillar)

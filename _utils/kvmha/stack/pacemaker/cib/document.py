@@ -44,13 +44,15 @@ class Former:
     """An obsolete CIB setting, which is removed if it still has the value that kvmha gave it.
 
     ``owner`` is a resource id or a section name (``crm_config``), ``tag`` the XML tag of the set
-    that holds the setting. Without ``value``, it is removed whatever its value.
+    that holds the setting. Without ``value``, it is removed whatever its value. With
+    ``beside``, it is removed only from a CIB that has a fence device with this agent.
     """
 
     owner: str
     tag: str
     name: str
     value: str | None = None
+    beside: str = ""
 
 
 @immutable
@@ -76,6 +78,7 @@ class DesiredCib:
     ``unmanaged``: the policy for all other objects: ``keep``, ``report`` or ``remove``.
     ``types``: the object that compares and validates the values of agents' parameters.
     ``gone``: ids of resources to remove, with the constraints that refer only to them.
+    ``own_fence_agent``: a device with this agent is removed with its levels, unless in ``tree``.
     ``aside``: ids of resources that another step removes.
     ``shorten_wait``: permits lowering ``stonith-watchdog-timeout`` (see ``watchdog_wait``).
     ``secrets``: values that are never shown, wherever they occur.
@@ -94,6 +97,7 @@ class DesiredCib:
     unmanaged: str = "keep"
     types: Types = field(default_factory=Exact)
     gone: tuple[str, ...] = ()
+    own_fence_agent: str = ""
     aside: frozenset[str] = frozenset()
     shorten_wait: bool = False
     by_memory: ByMemory | None = None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from kvmha.stack.pacemaker.cib import thresholds
@@ -36,12 +36,18 @@ class Removal(Edits):
     def __init__(self, root: Any, desired: DesiredCib, tree: Any) -> None:
         super().__init__(root, desired)
         self.tree = tree
+        self.first_levels_before = self.first_levels()
 
     def clear(self) -> None:
         """Remove what we said once and do not say now; do with the rest as the pillar says."""
         for former in self.desired.former:
-            self.drop_former(former.owner, former.tag, former.name, former.value)
+            if not former.beside or self.fence_devices(former.beside):
+                self.drop_former(former.owner, former.tag, former.name, former.value)
         self.drop_families()
+        for device in self.fence_devices(self.desired.own_fence_agent):
+            if device not in self.claims:
+                self.drop_levels_with(device.get("id"), self.first_levels_before)
+                self.drop_gone(device.get("id"))
         for identity in self.desired.gone:
             self.drop_gone(identity)
         defaults = thresholds.claim(self)
@@ -148,21 +154,27 @@ class Removal(Edits):
                 return
         for own in naming:
             self.delete(own)
-        self.drop_levels_with(identity)
+        self.drop_levels_with(identity, self.first_levels())
         self.delete(element)
 
-    def drop_levels_with(self, device: str) -> None:
+    def fence_devices(self, agent: str) -> list[Any]:
+        """Return the CIB's fence devices that use ``agent``."""
+        path = "resources/primitive[@class='stonith'][@type=$it]"
+        return list(self.configuration.xpath(path, it=agent))
+
+    def first_levels(self) -> dict[str | None, str]:
+        """Return the devices of each node's first fencing level."""
+        levels = self.configuration.iterfind("fencing-topology/fencing-level[@index='1']")
+        return {level.get("target"): level.get("devices") for level in levels}
+
+    def drop_levels_with(self, device: str, first_levels: Mapping[str | None, str]) -> None:
         """Remove the fencing levels of a device, and the default levels that were behind it.
 
         Those have one device each and are not in the pillar. Alone, they would only keep Pacemaker
         from trying other devices, such as the watchdog.
         """
         levels = self.configuration.findall("fencing-topology/fencing-level")
-        targets = {
-            level.get("target")
-            for level in levels
-            if (level.get("index"), level.get("devices")) == ("1", device)
-        }
+        targets = {target for target, devices in first_levels.items() if devices == device}
         for level in levels:
             devices = level.get("devices", "").split(",")
             is_default = level.get("target", "") in targets and level not in self.claims

@@ -52,6 +52,8 @@ class Objects:
         """The place of the shorthand behind each id that shorthands make."""
         places = {"fencing-sbd": "fencing.sbd", KEEP: "libvirt.migration", AVOID_SICK: "vms"}
         spec = self.spec
+        if spec.fencing.fast_failover:
+            places["fencing-reservation"] = "fencing.fast_failover"
         for index, device in enumerate(spec.fencing.devices):
             places.setdefault(f"fencing-{device.name}", f"fencing.devices[{index}]")
         makers = [(f"fs-{fs.name}", i) for i, fs in enumerate(spec.storage.filesystems)]

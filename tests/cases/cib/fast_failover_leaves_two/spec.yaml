@@ -1,0 +1,3 @@
+# The priority delay and the random one return.
+example: minimal
+part: fencing

@@ -1,0 +1,3 @@
+# An administrator's device of the same name stays, and so does the delay.
+example: minimal
+part: fencing

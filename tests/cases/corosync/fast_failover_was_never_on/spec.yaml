@@ -1,0 +1,3 @@
+# An administrator's coefficient stays.
+example: lab
+version: 3
