@@ -28,7 +28,7 @@ class ShutOut(KvmhaError):
 
 class _Entry(NamedTuple):
     paths: frozenset[ScsiPath]
-    count: int  # of this host's keys on the LUN
+    keys: int  # the number of this host's keys on the LUN
 
 
 class Keys:
@@ -70,7 +70,7 @@ class Keys:
     def _read(self, lun: Lun) -> Registry:
         found = reservations.read(lun.running()[0].device)
         count, entry = found.keys.count(self._key), self._entries.get(lun.wwid)
-        if entry and count < entry.count:
+        if entry and count < entry.keys:
             del self._entries[lun.wwid]
         if not self._settings.owns(found.keys) or found.reservation not in (0, ALL_REGISTRANTS):
             self.reserved.pop(lun.wwid, None)

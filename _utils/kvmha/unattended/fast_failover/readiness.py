@@ -130,7 +130,8 @@ def _luns_of(
     devices: Iterable[str], groups: Mapping[str, tuple[ScsiPath, ...]]
 ) -> tuple[list[Lun], str]:
     """Return the LUNs in the order that all hosts agree on, and why some are missing."""
-    found, cause = {}, ""
+    found: dict[str, Lun] = {}
+    cause = ""
     for device in devices:
         try:
             found |= {lun.wwid: lun for lun in luns.below(device, groups)}
