@@ -20,6 +20,7 @@ from benchmarks import (
     bootstrap,
     cib,
     commands,
+    failover,
     hundred,
     lab,
     migration,
@@ -47,6 +48,7 @@ def main() -> int:
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
     known |= {"adopt": _adopt, "hundred": _hundred, "release": _release, "migration": _migration}
+    known |= {"failover": _failover}
     return known[args.command](args)
 
 
@@ -54,6 +56,13 @@ def _adopt(args: argparse.Namespace) -> int:
     results = adopt.Measured()
     return _measured(
         args, results, lambda: adopt.measure(results, args.data, args.runs, _say), adopt.text
+    )
+
+
+def _failover(args: argparse.Namespace) -> int:
+    results = failover.Measured()
+    return _measured(
+        args, results, lambda: failover.measure(results, args.runs, _say), failover.text
     )
 
 
@@ -185,6 +194,8 @@ def _parse_arguments() -> argparse.Namespace:
     lab_parser = names.add_parser("lab", help="failover and provisioning on a cluster in the lab")
     lab_parser.add_argument("--runs", type=int, default=5, help="runs of which the median is taken")
     lab_parser.add_argument("--new-vm-in", metavar="LAB", help="only add VMs to this deployed lab")
+    failover_parser = names.add_parser("failover", help="the fast failover, beside SBD")
+    failover_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     vms_parser = names.add_parser("vms", help="plan a cluster with many VMs")
     vms_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     vms_parser.add_argument(

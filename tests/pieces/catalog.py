@@ -40,6 +40,7 @@ _BACKED_UP = Site(pillars.lived_in(linux=True, vm_backups={"directory": MOUNT}),
 _OF_A_RELEASE = Site(pillars.of_1_0(), nas=[NFS] * 3, deployed=False)
 _BREADTH = Site(pillars.BREADTH, bmc=True, kernel="compiled")
 _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
+_LUNS = ("sbd", "vmstore", "gfs")
 _AGEING = Site(pillars.on_both_filesystems(2), nodes=2, mem="1536M", bmc=True, iscsi=True)
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
@@ -68,6 +69,10 @@ CORE = (
     Piece("network", "an outage of the whole network costs nothing; a waiting host is fenced",
           live(dead_board=REST, network_wait=REST),
           Site(pillars.on_both_filesystems(3), bmc=True, kernel="compiled")),
+    Piece("fast-failover", "a dead host is fenced by reservations on LIO; nobody else is",
+          live(fast_failover=REST), Site(pillars.on_array(3, "gfs"), array=_LUNS), then=[
+        Part(live(fast_failover=["two_hosts"]), Site(pillars.on_array(2), nodes=2, array=_LUNS)),
+    ]),
     Piece("hosts", "maintenance with permission; a rolling patch and a reboot with live migration",
           live(disk_names=REST, maintenance=["a_paused_vm", "is_switched_off"], real_updates=REST,
                reboot=REST), _LINUX),

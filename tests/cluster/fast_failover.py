@@ -1,0 +1,77 @@
+"""The fast failover in a lab with ``lab.array``: its state, and the phases of a failover."""
+
+from __future__ import annotations
+
+import re
+import time
+from dataclasses import dataclass
+
+from kvmha.stack.services.network_wait import UNIT
+from tests.cluster.network_outage import on_members
+from tests.cluster.story import Story
+
+
+@dataclass(frozen=True)
+class Phases:
+    """Seconds from the death of a host, by the journals of the others."""
+
+    token_lost: float
+    new_membership: float
+    fenced: float
+    start_issued: float
+    by_reservation: bool
+
+
+def states(story: Story) -> dict[str, str]:
+    return {
+        host: it.strip() for host, it in on_members(story, "cat /run/kvmha/fast-failover").items()
+    }
+
+
+def until_ready(story: Story) -> None:
+    """Wait until all hosts are ready, and have released what an earlier fencing has reserved."""
+    story.until(lambda: set(states(story).values()) == {"ready"} and not is_reserved(story))
+
+
+def is_reserved(story: Story) -> bool:
+    holders = "cat /sys/kernel/config/target/core/*/*/pr/res_holder"
+    return "Initiator" in story.lab.node("nas").run(holders).stdout
+
+
+def keys(story: Story, lun: str) -> list[int]:
+    """Return the node ID of each key on ``lun``, as the array itself lists them."""
+    listed = f"cat /sys/kernel/config/target/core/*/{lun}/pr/res_pr_registered_i_pts"
+    found = re.findall(r"Key: 0x\w{8}(\w{8})", story.lab.node("nas").run(listed).stdout)
+    return sorted(int(key, 16) for key in found)
+
+
+def others(story: Story, host: str) -> list[str]:
+    return [node.name for node in story.nodes if node.name != host]
+
+
+def logged(story: Story, hosts: list[str], since: float, pattern: str) -> float | None:
+    """Return how long after ``since`` one of ``hosts`` first logged ``pattern``."""
+    command = f"journalctl -b --output=short-unix --since=@{int(since)}"
+    lines = [it for host in hosts for it in story.lab.node(host).run(command).stdout.splitlines()]
+    times = [float(line.split()[0]) - since for line in lines if re.search(pattern, line)]
+    return round(min(later), 2) if (later := [it for it in times if it > 0]) else None
+
+
+def phases(story: Story, host: str, vm: str, died: float) -> Phases:
+    """Wait until Pacemaker has issued the start of ``vm``, whose ``host`` ended at ``died``."""
+    survivors, start = others(story, host), f"local execution of start operation for vm-{vm} "
+    # Quietly at first: the questions would take the cores from the hosts.
+    time.sleep(max(died + 15 - time.time(), 0))
+    story.until(lambda: logged(story, survivors, died, start) is not None)
+    patterns = ("A processor failed", f"{host}.* state is now lost", f"targeting {host} .*: OK")
+    times = [logged(story, survivors, died, pattern) for pattern in (*patterns, start)]
+    found = [it for it in times if it is not None]
+    assert len(found) == len(times), times
+    by_reservation = logged(story, survivors, died, f"the array has shut {host} out") is not None
+    return Phases(*found, by_reservation=by_reservation)  # type: ignore[misc]
+
+
+def print_journals(story: Story, hosts: list[str], since: float) -> None:
+    for host in hosts:
+        command = f"journalctl -u {UNIT} -o short-precise -S @{int(since)}"
+        print(story.lab.node(host).run(command).stdout, flush=True)
