@@ -72,10 +72,10 @@ def _failover(story: Story) -> Phases:
 
 def text(results: Measured) -> str:
     """Return the medians, and the target without the time of ``benchmarks agent``."""
-    lines = [f"{'seconds after the loss of power':<32}{FAST:>14}{SBD:>8}"]
-    for moment, title in _MOMENTS.items():
-        fast, sbd = (results.median(method, moment) or 0.0 for method in (FAST, SBD))
-        lines.append(f"{title:<32}{fast:>14.1f}{sbd:>8.1f}")
+    rows = [
+        (title, *(f"{results.median(method, moment) or 0:.1f}" for method in (FAST, SBD)))
+        for moment, title in _MOMENTS.items()
+    ]
     issued = results.median(FAST, "start_issued")
     target = Target("start issued, which leaves QEMU a second", 9.0, issued, unit=" s")
-    return "\n".join([*lines, "", table([target])])
+    return f"{table(('seconds after the loss of power', FAST, SBD), rows)}\n\n{target.line()}"
