@@ -17,6 +17,7 @@ from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.operations.acceptance import folder, on_node
 from kvmha.operations.acceptance.record import Audit
 from kvmha.operations.deployment.failover import Times
+from kvmha.operations.drills.record import Takeover
 from kvmha.stack import node_calls
 from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.pillar.acceptance_vm import DISK, NAME
@@ -137,6 +138,14 @@ class NodeWithAcceptance(NodeWithVmBackups):
     def drills__in_force(self) -> tuple[str, ...]:
         return ()
 
-    def drills__inject(self, fault: str, **_: Any) -> None:
-        if fault == "san_loss":
+    def drills__inject(self, fault: str, **_: Any) -> float | None:
+        if fault in ("san_loss", "crash"):
             self._reset(self.host.name)
+        return float(self.cluster.time) if fault == "crash" else None
+
+    def drills__fast_failover_state(self) -> tuple[str, str]:
+        return "ready", ""
+
+    def drills__takeover(self, node: str, vms: list[str], **_: Any) -> Takeover:
+        host = next(it.name for it in self.cluster.hosts.values() if vms[0] in it.domains)
+        return Takeover(node, ("fencing-reservation",), vms[0], host, 6.5)

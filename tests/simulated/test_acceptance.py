@@ -18,13 +18,15 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.acceptance import checks
 from kvmha.operations.acceptance.record import FILE
 from kvmha.stack.pillar.acceptance_vm import NAME
-from tests.simulated.simulated_acceptance import BACKUP, HOME
+from tests.simulated.simulated_acceptance import BACKUP, HOME, NodeWithAcceptance
 from tests.simulated.simulated_world import Killed
 
 HARMLESS = "acceptance_test confirm=alpha"
 ALL = f"{HARMLESS} allow=resource_restart"
 HOSTS = ("ha-host1", "ha-host2", "ha-host3")
 FENCINGS = [f"fencing-{host}" for host in HOSTS]
+DRILLS = ["lose_link", "lose_san", "lose_network", "fast_failover"]
+FAST = {"fencing.fast_failover": True}
 WITH_NAS = {"vm_backups": {"directory": "/nas"}}
 TWO_LINKS = {f"nodes[{n}].links": [f"192.168.56.10{n + 1}", f"10.0.56.10{n + 1}"] for n in range(3)}
 
@@ -68,7 +70,7 @@ def kill_after(site, command, step):
 
 
 def test_a_sound_cluster_passes_each_check_of_the_preview(site_with):
-    site = site_with(WITH_NAS | TWO_LINKS)
+    site = site_with(WITH_NAS | TWO_LINKS | FAST)
     before, world = lasting(site), site.world()
     preview = Plan.from_dict(site.type(f"{ALL} test=True", world).answer)
     unconfirmed = site.type("acceptance_test allow=resource_restart", world)
@@ -81,13 +83,14 @@ def test_a_sound_cluster_passes_each_check_of_the_preview(site_with):
     assert [f"check:{it}" for it in named(outcome, "passed")] == [
         change.address for change in preview.changes
     ], outcome.answer
-    assert (outcome.status, outcome.answer["summary"]) == (0, "Passed: 12 passed.")
+    assert (outcome.status, outcome.answer["summary"]) == (0, "Passed: 14 passed.")
     assert fenced(site)[:3] == list(HOSTS)
     moves = re.findall(rf"{NAME} migrates from (\S+) to (\S+)", "\n".join(site.cluster.log))
     assert set(moves[:7]) == set(itertools.permutations(HOSTS, 2))
     assert check(outcome, "fencing-ha-host2")["downtimes"] == {NAME: 60}
     assert check(outcome, "lose_san")["downtimes"][NAME] > 0
     assert re.search(rf"{NAME} ran on \S+ after \d+ s", check(outcome, "lose_san")["detail"])
+    assert "issued 6.5 s after the death" in check(outcome, "fast_failover")["detail"]
     assert "ha-host" not in Path(outcome.answer["anonymous_page"]).read_text()
     assert lasting(site) == before
     page = Path(outcome.answer["page"]).read_text()
@@ -98,13 +101,14 @@ def test_a_sound_cluster_passes_each_check_of_the_preview(site_with):
 def test_without_permission_nothing_is_interrupted(site_with, allow):
     site = site_with({"allow": "cluster_stop"})  # the pillar's permission is for deployments
     outcome = site.type(f"{HARMLESS} {allow}")
-    assert named(outcome, "skipped") == ["backup", *FENCINGS, "lose_link", "lose_san"]
+    assert named(outcome, "skipped") == ["backup", *FENCINGS, *DRILLS]
     assert "vm_backups.directory" in check(outcome, "backup")["detail"]
     assert "allow=resource_restart" in check(outcome, "lose_san")["detail"]
+    assert "fencing.fast_failover, but that is false" in check(outcome, "fast_failover")["detail"]
     assert "two links" in check(outcome, "lose_link")["detail"]
     assert (outcome.status, outcome.answer["summary"]) == (
         0,
-        "Passed in part: 6 passed, 6 skipped.",
+        "Passed in part: 6 passed, 8 skipped.",
     )
     assert (fenced(site), site.cluster.stopped) == ([], [NAME])
 
@@ -112,8 +116,27 @@ def test_without_permission_nothing_is_interrupted(site_with, allow):
 def test_hosts_that_are_not_set_up_to_migrate_skip_that(site_with):
     site = site_with({"vms[1].migrate": False})
     outcome = site.type(ALL)
-    assert named(outcome, "skipped") == ["migration", "backup", "lose_link"]
+    assert named(outcome, "skipped") == ["migration", "backup", "lose_link", "fast_failover"]
     assert (outcome.status, set(site.cluster.stopped)) == (0, {NAME})
+
+
+def test_a_cluster_that_cannot_wait_for_its_network_is_not_cut(site_with):
+    site = site_with({"corosync.token": "3s"})
+    preview = Plan.from_dict(site.type(f"{ALL} test=True").answer)
+    assert "check:lose_network" not in [change.address for change in preview.changes]
+    why = "skipped: the hosts do not wait out a lost network: corosync.token is below 4s"
+    assert any(why in note for note in preview.notes), preview.notes
+
+
+@pytest.mark.parametrize(("unready", "failed"), [(9, []), (9999, ["fast_failover"])])
+def test_the_fast_failover_waits_a_while_for_its_hosts(site_with, monkeypatch, unready, failed):
+    answers = iter([("preparing", "sdb has no key")] * unready)
+    monkeypatch.setattr(
+        NodeWithAcceptance, "drills__fast_failover_state", lambda _: next(answers, ("ready", ""))
+    )
+    outcome = site_with(FAST).type(ALL)
+    assert named(outcome, "failed") == failed
+    assert ("sdb has no key" in check(outcome, "fast_failover")["error"]) is bool(failed)
 
 
 def test_broken_fencing_fails_until_it_is_repaired(site_with):
@@ -122,7 +145,7 @@ def test_broken_fencing_fails_until_it_is_repaired(site_with):
     site.cluster.hosts["ha-host2"].cannot_be_fenced = True
     outcome = site.type(ALL)
     assert (outcome.status, named(outcome, "failed")) == (1, ["fencing-ha-host2"])
-    assert named(outcome, "not run") == ["fencing-ha-host3", "lose_san"]
+    assert named(outcome, "not run") == ["fencing-ha-host3", "lose_san", "lose_network"]
     assert lasting(site) == before
     page, anonymous = (Path(outcome.answer[it]).read_text() for it in ("page", "anonymous_page"))
     assert "&lt;b&gt;No route&lt;/b&gt; to bmc-7.example.org" in page
@@ -246,7 +269,7 @@ def test_after_a_kill_nothing_has_passed_that_did_not_run(site_with):
     site = site_with()
     kill_after(site, HARMLESS, "snapshot.on_node.create")
     (page,) = site.home.glob("cache/kvmha/acceptance/alpha/*Z.html")
-    assert "Unfinished: 4 passed, 6 skipped, 2 not run." in page.read_text()
+    assert "Unfinished: 4 passed, 8 skipped, 2 not run." in page.read_text()
     assert site.type("plan").answer["changes"] == 0
     assert "repeat salt-run kvmha.acceptance_test" in str(site.type("status").answer)
     preview = Plan.from_dict(site.type(f"{HARMLESS} test=True").answer).text()

@@ -40,6 +40,7 @@ EVERYWHERE = {ARRAY_HANG: "san_hang", NETWORK_LOSS: "isolate"}
 ARRAY_RETURN = "array_return"
 ARRAY_FAULTS = (ARRAY_HANG, ARRAY_RETURN)
 ABORT_MIGRATION = "abort_migration"
+SUDDEN_DEATHS = ("crash", "power_off")
 # The arguments that each fault requires, besides its node.
 NEEDED = {
     "cut": ("peers",),
@@ -123,6 +124,13 @@ class DrillStep:
         "Default: derived from the timeouts.",
         default=None,
         example="5min",
+    )
+    fast_failover: bool = field(
+        "boolean",
+        "With `crash` or `power_off`: require that a SCSI reservation fences the node, and that "
+        "the first of its VMs starts elsewhere within ten seconds.",
+        default=False,
+        example=True,
     )
 
 

@@ -17,13 +17,20 @@ from kvmha.operations.acceptance import checks
 from kvmha.operations.acceptance.checks import Found, Trial
 from kvmha.operations.acceptance.record import PASSED, AcceptanceRecord
 from kvmha.operations.drills import scenarios
+from kvmha.stack.corosync import desired_network_wait
 from kvmha.stack.pillar.acceptance_vm import NAME, home
 
 PLAN, VM, CLEAN_UP = "plan", "vm", "clean-up"
 _ONE_HOST = "the cluster has one host"
 _NOT_PERMITTED = "not permitted: add allow=resource_restart"
 _RESTART = Disruption.RESOURCE_RESTART
-_DRILLS = {"lose_link": "Loss of a link", "lose_san": "Loss of the SAN"}
+_LOSE_NETWORK = "lose_network"
+_DRILLS = {
+    "lose_link": "Loss of a link",
+    "lose_san": "Loss of the SAN",
+    _LOSE_NETWORK: "Loss of the network",
+    "fast_failover": "Fast failover",
+}
 
 
 @immutable
@@ -125,7 +132,8 @@ def _checks_with_vm(job: Job) -> Iterator[Check]:
         yield Check(f"fencing-{node}", f"Fencing of {node}", act, todo, alone, fences=True)
     for name, title in _DRILLS.items():
         faults = ", ".join(it.fault for it in scenarios.all_of(spec)[name].steps if it.fault)
-        todo = _fault_plan(job, name, f"run the drill with {faults}, which may fence a host")
+        hosts = "hosts" if name == _LOSE_NETWORK else "a host"
+        todo = _fault_plan(job, name, f"run the drill with {faults}, which may fence {hosts}")
         why = alone or _unmet_requirements(spec, name) or _stopped_vms_reason(job)
         yield Check(name, title, partial(checks.drill, name=name), todo, why, fences=True)
 
@@ -147,6 +155,8 @@ def _fault_plan(job: Job, name: str, text: str) -> Plan:
 
 
 def _unmet_requirements(spec: ClusterSpec, name: str) -> str:
+    if name == _LOSE_NETWORK and (why := desired_network_wait.obstacle(spec)):
+        return f"the hosts do not wait out a lost network: {why}"
     drill = scenarios.all_of(spec)[name]
     needs = tuple(need for need in drill.needs if need != "vm")  # the test has its own VM
     return "; ".join(scenarios.lacking(spec, replace(drill, needs=needs)))

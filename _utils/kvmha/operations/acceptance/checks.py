@@ -37,6 +37,7 @@ TITLE = "an acceptance test"
 REASON = "acceptance"  # for the test's standby; an administrator's maintenance replaces it
 _SNAPSHOT = "acceptance"
 _SHOWN = 5  # lines of a plan
+_PREPARATION = 120.0  # seconds in which a host that has rebooted gets ready for a fast failover
 
 
 class Interrupted(Exception):
@@ -210,6 +211,13 @@ def drill(trial: Trial, name: str) -> Found:
     """Run the drill ``name``, with the test's VM on the host that has the fewest other VMs."""
     job = Job.begin(trial.plain(), TITLE, test=False, needs=BASIC)
     _put_on(trial, least_used(job))
+    scenario = scenarios.all_of(trial.cluster)[name]
+    with suppress(TimedOut):  # the drill is then refused with the reason
+        job.master.wait(
+            lambda: "\n".join(drills.unready_hosts(job.nodes, scenario)),
+            timeout=_PREPARATION,
+            interval=2,
+        )
     # No drift check: the first check did that, and the test's VM can change derived timeouts.
     answer = drills.run(trial.with_vm(), name, confirm=trial.cluster.cluster.name, drift=False)
     if not (record := answer.get("record")):
@@ -222,7 +230,7 @@ def drill(trial: Trial, name: str) -> Found:
     report = f"salt-run kvmha.report drill={record['id']}"
     if record["verdict"] != "passed" or not record["healed"]:
         return Found(report, downtimes, "\n".join(lines))
-    steps = zip(scenarios.all_of(trial.cluster)[name].steps, record["steps"], strict=False)
+    steps = zip(scenario.steps, record["steps"], strict=False)
     seen = "; ".join(why for step, done in steps if step.fault for why in done["why"])
     return Found(f"after the fault: {seen}; see {report}", downtimes)
 

@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from kvmha.core.errors import KvmhaError
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.drills.record import DrillRecord
+from kvmha.operations.drills.record import DrillRecord, Takeover
 
 NO_ANSWER = "no response"  # reported for a node that is silent
 
@@ -37,6 +37,12 @@ class Backend(Protocol):
 
     def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
         """Inject ``fault`` on all nodes at once; a node fails if it takes over ``seconds``."""
+
+    def takeover(self, node: str, vms: Sequence[str]) -> Takeover:
+        """Return how ``node`` was fenced after its injected death, and the first start of ``vms``.
+
+        Raises KvmhaError if that cannot be determined.
+        """
 
     def heal(self) -> Mapping[str, str]:
         """Remove all faults from all nodes."""

@@ -14,12 +14,19 @@ from kvmha.core.errors import KvmhaError
 from kvmha.model.drills import ARRAY_HANG, EVERYWHERE, DrillStep
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
-from kvmha.operations.drills import actions, expectations, invariants, timing
+from kvmha.operations.drills import actions, expectations, fast_failover, invariants, timing
 from kvmha.operations.drills.actions import Action, Standing
 from kvmha.operations.drills.backend import Backend, NoAnswer
 from kvmha.operations.drills.expectations import Expectations, Setting
 from kvmha.operations.drills.outcome import outcome_text
-from kvmha.operations.drills.record import BROKEN, NOT_PREDICTED, Absence, DrillRecord, StepRecord
+from kvmha.operations.drills.record import (
+    BROKEN,
+    NOT_PREDICTED,
+    Absence,
+    DrillRecord,
+    StepRecord,
+    Takeover,
+)
 from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.quorum import Outcome
 
@@ -125,16 +132,32 @@ class Run:
             return "; ".join(filter(None, [difference, *faults]))
 
         verdict: expectations.Verdict = (BROKEN, ("the step did not finish",))
+        takeover = None
         try:
             limit += _RESERVE if step.leave else 0.0
             remaining = self._watch(missing, limit, lambda: bool(expected.failures))
             verdict = expected.verdict(remaining, self.snapshots[-1])
+            if action and step.fast_failover:
+                verdict, takeover = self._judge_takeover(action, verdict)
             self._update_baseline(expected.down)
         finally:
             if self.record.breaches:
                 verdict = BROKEN, tuple(breach.evidence for breach in self.record.breaches)
-            self._record_step(step, action_text, began, predicted, verdict)
+            self._record_step(step, action_text, began, predicted, verdict, takeover=takeover)
             self.backend.say(f"  {verdict[0]}: {'; '.join(verdict[1])}")
+
+    def _judge_takeover(
+        self, action: Action, verdict: expectations.Verdict
+    ) -> tuple[expectations.Verdict, Takeover | None]:
+        """Return ``verdict`` with the requirements of a fast failover, and the measurement."""
+        vms = expectations.affected(self.setting.spec, action, self._places)
+        try:
+            takeover = self.backend.takeover(action.node, vms)
+        except KvmhaError as error:
+            return (NOT_PREDICTED, (*verdict[1], str(error))), None
+        unmet = fast_failover.unmet(takeover)
+        reasons = (*verdict[1], takeover.text(), *unmet)
+        return (NOT_PREDICTED if unmet else verdict[0], reasons), takeover
 
     def _apply(
         self, step: DrillStep, action: Action | None
@@ -366,6 +389,8 @@ class Run:
         began: float,
         predicted: tuple[Outcome, ...],
         verdict: expectations.Verdict,
+        *,
+        takeover: Takeover | None,
     ) -> None:
         step_record = StepRecord(
             name=step.name,
@@ -377,6 +402,7 @@ class Run:
             predicted=predicted,
             verdict=verdict[0],
             why=verdict[1],
+            takeover=takeover,
         )
         steps = (*self.record.steps, step_record)
         self.record = replace(self.record, steps=steps, seconds=round(self._elapsed(), 1))

@@ -26,7 +26,7 @@ from kvmha.model.drills import ABORT_MIGRATION, ARRAY_HANG, Drill
 from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.readers.on_node import observe
-from kvmha.operations.drills import actions, on_node, preflight, scenarios, store
+from kvmha.operations.drills import actions, fast_failover, on_node, preflight, scenarios, store
 from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Setting
 from kvmha.operations.drills.record import DrillRecord
@@ -114,7 +114,10 @@ def run(
         silent=nodes.patience,
     )
     refused = (
-        refused or _unsupported_faults(nodes, setting, snapshot) or _unlabelled(nodes, setting)
+        refused
+        or _unsupported_faults(nodes, setting, snapshot)
+        or _unlabelled(nodes, setting)
+        or unready_hosts(nodes, drill)
     )
     if allow and not refused:
         is_permitted(preflight.disruption(setting, snapshot), allow)
@@ -132,6 +135,14 @@ def run(
         "record": to_dict(record),
         "path": path,
     }
+
+
+def unready_hosts(nodes: Nodes, drill: Drill) -> list[str]:
+    """Return a problem for each host that is not ready for a fast failover that ``drill`` needs."""
+    if not any(step.fast_failover for step in drill.steps):
+        return []
+    states = nodes.try_each(nodes.minions, on_node.fast_failover_state)
+    return [f"{node}: {why}" for node, it in states.items() if (why := fast_failover.unready(it))]
 
 
 def _run(nodes: Nodes, setting: Setting) -> DrillRecord:

@@ -14,7 +14,7 @@ from kvmha.model.drills import ARRAY_FAULTS, NETWORK_LOSS, DrillStep
 from kvmha.observing.facts.aspects import Aspect, Comparison, Crm, Membership, SbdDisks, Settings
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.problems.settings import unsafe
-from kvmha.operations.drills import actions, expectations, scenarios
+from kvmha.operations.drills import actions, expectations, fast_failover, scenarios
 from kvmha.operations.drills.actions import Action, Standing
 from kvmha.operations.drills.expectations import Setting
 from kvmha.operations.drills.outcome import outcome_text, partitions_text
@@ -68,7 +68,7 @@ def refusals(
     ]
     problems += _drift_problems(snapshot)
     try:
-        planned(setting, snapshot)
+        problems += _idle_victims(setting, snapshot, planned(setting, snapshot))
     except KvmhaError as error:
         problems.append(str(error))
     if not problems and not confirms(confirm, name):
@@ -155,6 +155,8 @@ def text(setting: Setting, snapshot: Snapshot) -> list[str]:
             recovery = f"all VMs run within {RECOVERY:.0f} s of its return"
             unharmed = "no host is reset, and no VM restarts"
             lines.append(f"   required: {recovery if plan.action.cuts else unharmed}")
+        if plan.step.fast_failover:
+            lines.append(f"   required: {fast_failover.REQUIRED}")
     limits = setting.timing
     may_wait = limits.network_wait and any(plan.action and plan.action.cuts for plan in steps)
     more = f" and {limits.network_wait:.0f} s more after a cut" if may_wait else ""
@@ -197,6 +199,15 @@ def _nodes_at_risk(steps: Sequence[Planned]) -> set[str]:
     return nodes | {
         plan.action.node for plan in steps if plan.action and plan.action.effect in lost
     }
+
+
+def _idle_victims(setting: Setting, snapshot: Snapshot, steps: Sequence[Planned]) -> Iterator[str]:
+    """Yield a problem for each fast failover that would have no VM to start."""
+    places = {vm: host for vm in setting.terms.vms for host in snapshot.hosts(vm)}
+    for action in (plan.action for plan in steps if plan.step.fast_failover):
+        if action and not expectations.affected(setting.spec, action, places):
+            hint = f"salt-run kvmha.move_vm VM to={action.node}"
+            yield f"{action.node} has no VM that can start on another host (hint: {hint})"
 
 
 def _quorum_problems(setting: Setting, snapshot: Snapshot) -> Iterator[str]:

@@ -16,13 +16,37 @@ WRONG = frozenset({NOT_PREDICTED, BROKEN})
 
 
 @immutable
+class Takeover:
+    """The reaction to the death of ``node``, according to Pacemaker's logs on the other nodes.
+
+    ``devices`` are the resources that fenced it. Pacemaker issued the first start of one of its VMs
+    ``seconds`` after the death: that of ``vm`` on ``host``. ``vm`` is empty if it issued none.
+    """
+
+    node: str
+    devices: tuple[str, ...] = ()
+    vm: str = ""
+    host: str = ""
+    seconds: float = 0.0
+
+    def text(self) -> str:
+        """Return the devices and the seconds in one line."""
+        fencing = f"{self.node} was fenced by {' and '.join(self.devices) or 'no logged device'}"
+        if not self.vm:
+            return f"{fencing}, and no start of its VMs on another host is logged"
+        start = f"the start of {self.vm} on {self.host} was issued {self.seconds:.1f} s"
+        return f"{fencing}, and {start} after the death"
+
+
+@immutable
 class StepRecord:
     """The record of one drill step: its action, the predicted outcomes, and the observed result.
 
     ``at`` is its start in seconds since the drill began, ``seconds`` the time until the cluster
     settled. ``cuts`` are the links that are cut after the step. ``predicted`` are all allowed
     outcomes, if any. ``verdict`` is ``as predicted``, ``not predicted``, ``broken`` (an invariant)
-    or ``observed`` (nothing was predicted); ``why`` has the reasons.
+    or ``observed`` (nothing was predicted); ``why`` has the reasons. ``takeover`` is measured only
+    in a step with ``fast_failover``.
     """
 
     name: str
@@ -34,6 +58,7 @@ class StepRecord:
     predicted: tuple[Outcome, ...] = ()
     verdict: str = "observed"
     why: tuple[str, ...] = ()
+    takeover: Takeover | None = None
 
 
 @immutable

@@ -6,13 +6,14 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Concatenate
 
+from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
 from kvmha.jobs.nodes import C, Nodes, P, R, Wait, is_silent
 from kvmha.model.drills import ARRAY_RETURN
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.operations.drills import on_node, orders
+from kvmha.operations.drills import fast_failover, on_node, orders
 from kvmha.operations.drills.backend import NO_ANSWER, NoAnswer
-from kvmha.operations.drills.record import DrillRecord
+from kvmha.operations.drills.record import DrillRecord, Takeover
 from kvmha.stack.node_calls import NodeContext
 
 _JOINING = 180.0  # seconds from the end of faults until fencing: nodes have to have joined
@@ -46,6 +47,7 @@ class OverSalt:
     say: Callable[[str], None]
     keep: Callable[[DrillRecord], None]
     _moved: set[str] = field(default_factory=set)
+    _deaths: dict[str, float] = field(default_factory=dict)  # by each node's own clock
     _suspended: bool = False
     _silent: Collection[str] = ()
 
@@ -71,15 +73,31 @@ class OverSalt:
             return self._on_any(orders.move, vm, node)
         if may_end:
             self._silent = [*self._silent, node]
+        self._deaths.pop(node, None)
         answers = self._order([node], on_node.inject, self.drill, fault, arguments)
         if is_silent(answers[node]):
             raise NoAnswer
+        if isinstance(death := answers[node], float):
+            self._deaths[node] = death
         return _problems(answers).get(node, "")
 
     def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
         """Inject ``fault`` on all nodes with one Salt job, and wait for ``seconds`` at most."""
         nodes, inject = replace(self.nodes, patience=seconds).within(seconds), on_node.inject
         return _problems(nodes.try_until(for_all, self._all, inject, self.drill, fault, {}))
+
+    def takeover(self, node: str, vms: Sequence[str]) -> Takeover:
+        """Return the reaction to the death of ``node``, from the logs of all other nodes."""
+        if node not in self._deaths:
+            hint = "run the drill again; on slow hosts, add silent=15"
+            raise KvmhaError(f"{node} did not report the time of its death", hint=hint)
+        others = [name for name in self._all if name != node]
+        answers = self._order(others, on_node.takeover, node, vms, self._deaths[node])
+        if problems := _problems(answers):
+            reasons = "; ".join(f"{name}: {why}" for name, why in problems.items())
+            raise KvmhaError(f"cannot read Pacemaker's log: {reasons}", hint="run the drill again")
+        parts = [it for it in answers.values() if isinstance(it, Takeover)]
+        return fast_failover.merged(node, parts)
 
     def heal(self) -> Mapping[str, str]:
         """Remove this drill's faults and move constraints from all nodes."""

@@ -15,6 +15,7 @@ from kvmha.model.drills import (
     Drill,
     DrillStep,
 )
+from kvmha.operations.drills import fast_failover
 
 _BASELINE = DrillStep(name="baseline")
 _HEAL = DrillStep(name="heal", heal=True)
@@ -133,6 +134,12 @@ SHIPPED: tuple[Drill, ...] = (
         needs=("vm",),
     ),
     _single_fault(
+        "fast_failover",
+        "With fencing.fast_failover, a dead host's first VM starts elsewhere within ten seconds.",
+        DrillStep(name="crash a host", fault="crash", node="host-of:1", fast_failover=True),
+        needs=("vm",),
+    ),
+    _single_fault(
         "crash_dc",
         "The cluster elects a new DC when the current one crashes.",
         DrillStep(name="crash the DC", fault="crash", node="dc"),
@@ -221,6 +228,7 @@ def lacking(spec: ClusterSpec, drill: Drill) -> list[str]:
     is_o2cb = spec.storage.ocfs2_stack == "o2cb"
     if NETWORK_LOSS in faults and (spec.fencing.diskless or is_o2cb):
         problems.append("may reset all hosts: diskless SBD and o2cb need the network")
+    problems += fast_failover.lacking(spec, drill)
     return [*problems, *(_NEEDS[need][1] for need in drill.needs if not _NEEDS[need][0](spec))]
 
 

@@ -13,9 +13,11 @@ from itertools import permutations
 from kvmha.observing.facts import aspects
 from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 from kvmha.operations.drills.backend import NoAnswer
+from kvmha.operations.drills.record import Takeover
 
 DETECT, FENCE, BOOT, START, LATE = 6.0, 20.0, 40.0, 15.0, 70.0
 STORAGE_LOSS, UNEVEN = 30.0, 180.0
+PREEMPT = 1.0  # fencing by a reservation
 
 
 @dataclass
@@ -64,6 +66,9 @@ class Cluster:
     hung: bool = False  # the array did
     blocked_until: float = 0.0  # the VMs, after a failed migration
     pid: int = 100
+    fast_failover: bool = False
+    died: dict[str, float] = field(default_factory=dict)  # who fell silent at once, and when
+    fenced: dict[str, tuple[str, float]] = field(default_factory=dict)  # by which device, and when
 
     def __post_init__(self):
         whole = frozenset(self.names)
@@ -105,6 +110,7 @@ class Cluster:
         elif fault in ("freeze", "power_off", "crash"):
             host.frozen = fault == "freeze"
             self._ends(node)
+            self.died |= {} if host.frozen else {node: self.time}
             if fault == "crash":
                 host.booted = self.time + BOOT
         elif fault == "kill" and arguments["daemon"] == "corosync":
@@ -135,6 +141,11 @@ class Cluster:
         self.hung = True
         self._passes(seconds if "one is late" in self.wrong else 1.0)
         return {name: "no response" for name in self.names if name not in reached}
+
+    def takeover(self, node, vms):
+        device, time = self.fenced[node]
+        seconds = time - self.died[node] + (START if "slow scheduler" in self.wrong else 0)
+        return Takeover(node, (device,), vms[0], self.vms[vms[0]], seconds)
 
     def heal(self):
         self._happens("heal")
@@ -307,12 +318,14 @@ class Cluster:
         for name, host in self.hosts.items():
             away = rulers and not any(name in self.hosts[ruler].members for ruler in rulers)
             lost = away and (name in self._stood or host.fence_at)
+            is_fast = self.fast_failover and name in self.died and "refuses" not in self.wrong
             if not (self.fencing and lost) or "split brain" in self.wrong:
                 host.fence_at = None
             elif host.fence_at is None:
-                host.fence_at = self.time + FENCE
+                host.fence_at = self.time + (PREEMPT if is_fast else FENCE)
             elif self.time >= host.fence_at and "no fencing" not in self.wrong:
                 host.fence_at = None
+                self.fenced[name] = "fencing-reservation" if is_fast else "fencing-sbd", self.time
                 self._ends(name)
                 host.booted = self.time + BOOT
                 self.cuts = {cut for cut in self.cuts if cut[0] != name}

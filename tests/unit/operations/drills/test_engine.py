@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 
 import pytest
 
@@ -16,12 +17,14 @@ from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Expectations, Setting
 from kvmha.operations.drills.outcome import down_in
 from kvmha.operations.drills.record import DrillRecord
+from kvmha.operations.drills.report import text
 from kvmha.stack.pillar import load
 from tests.support.observed import changed as with_facts
 from tests.support.observed import observed as observed_node
 from tests.unit.operations.drills.simulation import Cluster
 
 NAMES = ("ha-host1", "ha-host2", "ha-host3")
+WITHOUT_THE_KEY = [drill for drill in scenarios.SHIPPED if drill.name != "fast_failover"]
 
 
 @pytest.fixture(name="spec")
@@ -36,13 +39,15 @@ def able_spec(example, changed):
 def a_drill(spec):
     """Return a function that runs a drill against a simulated cluster and returns both."""
 
-    def run(name, **planted):
+    def run(name, *, fast_failover=False, **planted):
         drill = name if isinstance(name, Drill) else scenarios.all_of(spec)[name]
-        cluster = Cluster(NAMES, {"web1": "ha-host1"}, **planted)
+        cluster = Cluster(NAMES, {"web1": "ha-host1"}, fast_failover=fast_failover, **planted)
+        fencing = dataclasses.replace(spec.fencing, fast_failover=fast_failover)
+        setting = Setting.from_drill(dataclasses.replace(spec, fencing=fencing), drill)
         empty = DrillRecord(
             "x", drill.name, drill.proves, "alpha", "2026-01-01T00:00:00Z", 0, "", False
         )
-        return Run(Setting.from_drill(spec, drill), cluster, empty).run(), cluster
+        return Run(setting, cluster, empty).run(), cluster
 
     return run
 
@@ -51,9 +56,12 @@ def verdicts(record):
     return [(step.name, step.verdict, step.why) for step in record.steps]
 
 
-@pytest.mark.parametrize("name", [drill.name for drill in scenarios.SHIPPED])
-def test_honest_cluster_passes_every_shipped_drill_and_is_healed(name, drill):
-    record, cluster = drill(name)
+@pytest.mark.parametrize(
+    ("name", "fast_failover"),
+    [*((it.name, False) for it in WITHOUT_THE_KEY), *((it.name, True) for it in scenarios.SHIPPED)],
+)
+def test_honest_cluster_passes_every_shipped_drill_and_is_healed(name, fast_failover, drill):
+    record, cluster = drill(name, fast_failover=fast_failover)
     assert record.verdict == "passed", (record.problems, verdicts(record))
     assert record.healed
     assert not cluster.cuts
@@ -62,9 +70,7 @@ def test_honest_cluster_passes_every_shipped_drill_and_is_healed(name, drill):
     assert record.steps[0].name == "baseline"
 
 
-@pytest.mark.parametrize(
-    "name", [it.name for it in scenarios.SHIPPED if "migration" not in it.needs]
-)
+@pytest.mark.parametrize("name", [it.name for it in WITHOUT_THE_KEY if "migration" not in it.needs])
 def test_a_pinned_vm_may_wait_for_its_host(name, spec):
     pinned = dataclasses.replace(spec.vms[0], pinned_to="ha-host1")
     drill = scenarios.all_of(spec)[name]
@@ -74,6 +80,31 @@ def test_a_pinned_vm_may_wait_for_its_host(name, spec):
     record = Run(setting, cluster, empty).run()
     assert record.verdict == "passed", (record.problems, verdicts(record))
     assert cluster.vms == {"web1": "ha-host1"}
+
+
+def test_fast_failover_reports_its_device_and_seconds(drill):
+    record, _ = drill("fast_failover", fast_failover=True)
+    line = (
+        "ha-host1 was fenced by fencing-reservation, and the start of web1 on ha-host2 was issued "
+        "7.0 s after the death"
+    )
+    assert line in record.steps[1].why
+    assert f"measured   {line}" in text.of_record(record)
+    assert from_dict(DrillRecord, to_dict(record)) == record
+
+
+@pytest.mark.parametrize(
+    ("wrong", "unmet"),
+    [
+        ("refuses", ["fencing by fencing-reservation alone", "a start within 10 s"]),
+        ("slow scheduler", ["a start within 10 s"]),
+    ],
+)
+def test_a_failover_that_is_not_fast_fails_only_the_drill_that_requires_it(wrong, unmet, drill):
+    record, _ = drill("fast_failover", fast_failover=True, wrong={wrong})
+    assert (record.verdict, record.healed) == ("failed", True)
+    assert re.findall(r"required: (.*) \(hint", text.of_record(record)) == unmet
+    assert drill("power_off", fast_failover=True, wrong={wrong})[0].verdict == "passed"
 
 
 def test_lost_link_that_stops_storage_fails_its_drill(drill):

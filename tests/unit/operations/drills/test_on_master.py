@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import json
 from contextlib import nullcontext
 from itertools import pairwise
@@ -10,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 from salt.exceptions import CommandExecutionError
 
-from kvmha.core.serialize import from_dict
+from kvmha.core.serialize import from_dict, to_dict
 from kvmha.jobs.salt_adapter.waiting import WORKING
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.drills import on_master as drills
@@ -52,7 +53,14 @@ class Nodes:
     def _do(self, name, verb, asked):
         if verb == "inject":
             self.cluster.inject(name, asked["fault"], asked["arguments"])
-        elif verb == "heal":
+            return self.cluster.died.get(name)
+        if verb == "fast_failover_state":
+            return ["ready", ""]
+        if verb == "takeover":  # the DC has started the VM, and another node has fenced
+            assert asked["death"] == self.cluster.died[asked["node"]]
+            whole = to_dict(self.cluster.takeover(asked["node"], asked["vms"]))
+            return whole | ({"devices": []} if name == "ha-host2" else {"vm": "", "seconds": 0.0})
+        if verb == "heal":
             self.cluster.heal()
         elif verb == "in_force":
             return ["cut" for cut in self.cluster.cuts if cut[0] == name]
@@ -75,7 +83,7 @@ def some_nodes():
 @pytest.fixture(name="run")
 def runner(nodes, make_master, example, monkeypatch):
     """Return a function that runs a drill as the runner does, by the simulation's clock."""
-    pillar = {"kvmha": example("lab")}
+    pillar = {"kvmha": copy.deepcopy(example("lab"))}
     master = make_master(nodes, pillar)
     clock, pause = nodes.cluster.clock, nodes.cluster.pause
     for name, method in {
@@ -90,6 +98,8 @@ def runner(nodes, make_master, example, monkeypatch):
     monkeypatch.setattr(preflight, "hazards", lambda _spec, _seen: [])
 
     def call(name, **asked):
+        nodes.cluster.fast_failover = name == "fast_failover"
+        pillar["kvmha"]["fencing"]["fast_failover"] = nodes.cluster.fast_failover
         return master.call(drills.run, name=name, spec=pillar["kvmha"], **asked)
 
     return call
@@ -174,6 +184,47 @@ def test_array_is_healed_in_time_when_a_node_keeps_the_others_waiting(run, nodes
     assert "did not reach all nodes within 15 s" in result["problems"][0]
     assert result["record"]["healed"]
     assert result["record"]["seconds"] < 30
+
+
+def test_fast_failover_joins_the_logs_of_the_survivors(run):
+    result = run("fast_failover", confirm="alpha")
+    record = from_dict(DrillRecord, result["record"])
+    assert record.verdict == "passed", record.steps[1].why
+    takeover = record.steps[1].takeover
+    assert (takeover.devices, takeover.vm) == (("fencing-reservation",), "web1")
+    assert 5 < takeover.seconds < 10
+    assert any("required: fencing-reservation fences the host" in it for it in result["plan"])
+
+
+@pytest.mark.parametrize(
+    ("reply", "problem"),
+    [
+        ({"result": ["preparing", "sdb has no key"]}, "preparing: sdb has no key (hint: try again"),
+        ({"result": ["unavailable", "no proof"]}, "unavailable: no proof (hint: on the node"),
+        ({"result": ["", ""]}, "has not started (hint: salt-run kvmha.deploy"),
+        ({}, "cannot check the fast failover"),
+    ],
+)
+def test_a_host_that_is_not_ready_refuses_the_fast_failover(reply, problem, run, nodes):
+    nodes.replies["fast_failover_state", "ha-host3"] = {"ret": reply}
+    (found,) = run("fast_failover", confirm="alpha")["problems"]
+    assert found.startswith("ha-host3: ") and problem in found
+    assert "inject" not in nodes.asked
+    assert run("crash_dc", test=True)["problems"] == []
+
+
+@pytest.mark.parametrize(
+    ("silent", "why"),
+    [
+        (("inject", "ha-host1"), "ha-host1 did not report the time of its death"),
+        (("takeover", "ha-host3"), "cannot read Pacemaker's log: ha-host3: no response"),
+    ],
+)
+def test_a_fast_failover_without_its_evidence_fails(silent, why, run, nodes):
+    nodes.lag = {silent: 10_000}
+    record = run("fast_failover", confirm="alpha")["record"]
+    assert (record["verdict"], record["healed"]) == ("failed", True)
+    assert why in record["steps"][1]["why"][-1]
 
 
 def test_unknown_drill_is_told_with_those_there_are(run):

@@ -13,6 +13,7 @@ from kvmha.operations.drills import actions, invariants, preflight, scenarios
 from kvmha.operations.drills.actions import node_of, resolve
 from kvmha.operations.drills.expectations import Setting
 from kvmha.operations.drills.faults import kinds as faults
+from kvmha.stack.fencing import desired_fast_failover
 from kvmha.stack.pillar import load
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
@@ -108,6 +109,31 @@ def test_sbd_disks_are_not_taken_where_sbd_distrusts_the_qdevice(watchdog, count
     assert [line.partition(":")[0] for line in reasons] == ["would reset the host"] * count
 
 
+def test_fast_failover_needs_the_key_and_no_obstacle(spec, example, changed, monkeypatch):
+    (why,) = refused(spec, "fast_failover")
+    assert "fencing.fast_failover, but that is false (hint: set it to true" in why
+    fast = load(changed(example("lab"), {"fencing.fast_failover": True}))
+    assert refused(fast, "fast_failover") == []
+    monkeypatch.setattr(desired_fast_failover, "obstacle", lambda _: "web1 has a network disk")
+    (why,) = refused(fast, "fast_failover")
+    assert "but web1 has a network disk (hint: " in why
+
+
+def test_fast_failover_needs_a_vm_that_can_leave_its_host(example, changed):
+    changes = {"fencing.fast_failover": True, "vms[0].pinned_to": "ha-host2"}
+    spec = load(changed(example("lab") | {"validate": {}}, changes))
+    (why,) = refused(spec, "fast_failover")
+    assert why.startswith("ha-host2 has no VM that can start on another host")
+
+
+@pytest.mark.parametrize(("fault", "fencing"), [("freeze", "on"), ("", "on"), ("crash", "off")])
+def test_only_a_sudden_death_with_fencing_can_require_a_fast_failover(fault, fencing, spec):
+    step = DrillStep(name="x", fault=fault, node="1", fast_failover=True)
+    drill = replace(scenarios.all_of(spec)["fast_failover"], steps=(step,), fencing=fencing)
+    (why,) = scenarios.lacking(spec, drill)
+    assert "needs fencing, and the fault crash or power_off" in why
+
+
 def test_wrong_votes_on_a_node_are_found(spec):
     snapshot = whole()
     odd = with_facts(snapshot.nodes[1], expected_votes=2)
@@ -181,7 +207,7 @@ def test_every_scenario_is_planned_on_a_cluster_that_has_all(example):
     )
     snapshot = Cluster(NAMES, {vm.name: "ha-host1" for vm in spec.vms}).observe()
     for name, drill in scenarios.all_of(spec).items():
-        assert scenarios.lacking(spec, drill) == [], name
+        assert name == "fast_failover" or scenarios.lacking(spec, drill) == [], name
         steps = preflight.planned(Setting.from_drill(spec, drill), snapshot)
         assert all(step.outcomes for step in steps), name
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -10,6 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import ClusterSpec
+from kvmha.model.drills import SUDDEN_DEATHS
 from kvmha.operations.drills.faults import cuts, disks, kinds, machine, migration, processes
 from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
 from kvmha.operations.drills.faults.fault import Here, Kind
@@ -50,9 +52,10 @@ def inject(
     """Make ``fault`` on this node, which is ``node`` of ``spec``; with ``test`` look only.
 
     Returns ``fault``, ``does``, ``heals``, ``in_force`` (None for what happens in a moment, and
-    with ``test``) and ``fires_in``, the seconds until the timer heals it. Raises InvalidInput for
-    arguments, Refused without a timer, KvmhaError when it is not in force afterwards. What was
-    half made then is healed with the rest.
+    with ``test``) and ``fires_in``, the seconds until the timer heals it. A sudden death also has
+    ``dies_at``, its earliest time in seconds since 1970. Raises InvalidInput for arguments, Refused
+    without a timer, KvmhaError when it is not in force afterwards. What was half made then is
+    healed with the rest.
     """
     values = kinds.read(spec, node, fault, arguments)
     kind, dead_man = KINDS[fault], DeadMan(runner, folder)
@@ -64,6 +67,7 @@ def inject(
         here = _here(dead_man, spec, node, state, left)
         ready = kind.prepare(here, values)
         dead_man.add(state, Made(fault, dict(values), dict(ready.facts), ready.pieces))
+        death = {"dies_at": time.time() + machine.DELAY} if fault in SUDDEN_DEATHS else {}
         kind.put(here, ready.facts)
         in_force = None
         if kind.in_force is not None:
@@ -84,7 +88,7 @@ def inject(
             f"the timer fired while {fault} was being injected; {node} is healed",
             hint="arm the timer with more seconds",
         )
-    return _result(fault, ready.does, in_force, left)
+    return _result(fault, ready.does, in_force, left) | death
 
 
 def heal(runner: Runner, drill: str = "", folder: Path = Path(FOLDER)) -> dict[str, Any]:

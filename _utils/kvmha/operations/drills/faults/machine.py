@@ -23,7 +23,7 @@ from kvmha.stack.host import host, services
 _FREEZE = f"{UNIT}-freeze.service"
 _DOWN = f"{UNIT}-down.service"
 _FILL = f"{UNIT}-fill.service"
-_DELAY = 2  # seconds
+DELAY = 2  # seconds
 _FREEZE_DEFAULT = 30.0
 _TIME_SERVICES = ("chrony", "chronyd", "ntpd", "ntpsec", "systemd-timesyncd")
 
@@ -31,7 +31,7 @@ _TIME_SERVICES = ("chrony", "chronyd", "ntpd", "ntpsec", "systemd-timesyncd")
 def prepare_freeze(_: Here, arguments: Facts) -> Prepared:
     """Look at a freeze of all processes but init."""
     seconds = arguments.get("seconds", _FREEZE_DEFAULT)
-    does = f"in {_DELAY} s, stop every process except init for {seconds:g} s"
+    does = f"in {DELAY} s, stop every process except init for {seconds:g} s"
     # Their order: what is stopped cannot answer to systemd.
     heal = healing.thawed() + healing.unit_stopped(_FREEZE)
     return Prepared({"seconds": seconds}, (does,), (Piece("stopped processes", heal),))
@@ -39,7 +39,7 @@ def prepare_freeze(_: Here, arguments: Facts) -> Prepared:
 
 def put_freeze(here: Here, facts: Facts) -> None:
     """Start what freezes, and lets go on by itself."""
-    _run_later(here.runner, _FREEZE, scripts.freezing(_DELAY, facts["seconds"]))
+    _run_later(here.runner, _FREEZE, scripts.freezing(DELAY, facts["seconds"]))
 
 
 def freeze_in_force(runner: Runner, _: Facts) -> bool:
@@ -50,16 +50,16 @@ def freeze_in_force(runner: Runner, _: Facts) -> bool:
 def prepare_power_off(here: Here, _: Facts) -> Prepared:
     """Look at a power-off; the clock wakes the host when the drill's time is over, if it can."""
     wake = max(here.left, 60)
-    does = f"in {_DELAY} s, power off (sysrq o); wake by RTC alarm in {wake:.0f} s if supported"
-    script = scripts.power_off(_DELAY, wake)
+    does = f"in {DELAY} s, power off (sysrq o); wake by RTC alarm in {wake:.0f} s if supported"
+    script = scripts.power_off(DELAY, wake)
     return Prepared({"script": script}, (does,), (_called_off(),))
 
 
 def prepare_crash(_: Here, arguments: Facts) -> Prepared:
     """Look at a reboot without warning, or a panic."""
     how = arguments.get("how", "reboot")
-    does = f"in {_DELAY} s, {'reboot (sysrq b)' if how == 'reboot' else 'panic (sysrq c)'}"
-    return Prepared({"script": scripts.crash(_DELAY, how)}, (does,), (_called_off(),))
+    does = f"in {DELAY} s, {'reboot (sysrq b)' if how == 'reboot' else 'panic (sysrq c)'}"
+    return Prepared({"script": scripts.crash(DELAY, how)}, (does,), (_called_off(),))
 
 
 def put_down(here: Here, facts: Facts) -> None:

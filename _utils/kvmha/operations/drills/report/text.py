@@ -30,8 +30,11 @@ def _step(number: int, step: StepRecord, last: StepRecord | None) -> list[str]:
     lines = [f"  {number} {step.name}: {step.verdict}, at {step.at:.1f} s"]
     lines += [f"      observed   {observed}"]
     lines += [f"      predicted  {line}" for line in _predicted(step, last)]
-    wrong = step.verdict in WRONG
-    return lines + [f"      {line}" for line in step.why if wrong]
+    if step.verdict in WRONG:
+        lines += [f"      {line}" for line in step.why]
+    elif step.takeover:
+        lines.append(f"      measured   {step.takeover.text()}")
+    return lines
 
 
 def _predicted(step: StepRecord, last: StepRecord | None) -> list[str]:
