@@ -17,7 +17,7 @@ from kvmha.core.plan import Plan
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.acceptance import agenda, checks
 from kvmha.operations.acceptance.record import FILE
-from kvmha.operations.drills import fast_failover
+from kvmha.operations.drills import on_master as drills
 from kvmha.stack.pillar.acceptance_vm import NAME
 from tests.simulated.simulated_acceptance import BACKUP, HOME
 from tests.simulated.simulated_world import Killed
@@ -132,7 +132,7 @@ def test_a_cluster_that_cannot_wait_for_its_network_is_not_cut(site_with):
 @pytest.mark.parametrize(("unready", "failed"), [(9, []), (9999, ["fast_failover"])])
 def test_the_fast_failover_waits_a_while_for_its_hosts(site_with, monkeypatch, unready, failed):
     reasons = iter(["sdb has no key"] * unready)
-    monkeypatch.setattr(fast_failover, "unready", lambda _: next(reasons, ""))
+    monkeypatch.setattr(drills, "_unready", lambda _: next(reasons, ""))
     listed = agenda._checks_with_vm
     monkeypatch.setattr(agenda, "_checks_with_vm", lambda job: [*listed(job)][-1:])
     outcome = site_with(FAST).type(ALL)

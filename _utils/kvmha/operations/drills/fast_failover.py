@@ -14,19 +14,18 @@ from dataclasses import replace
 from datetime import datetime
 
 from kvmha.core.names import vm_resource
-from kvmha.core.unknown import Unknown
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import SUDDEN_DEATHS, Drill
 from kvmha.model.fencing import RESERVATION
 from kvmha.operations.drills.record import Takeover
-from kvmha.stack.corosync.network_marks import PREPARING, READY
 from kvmha.stack.fencing import desired_fast_failover, format_tools
 
 LIMIT = 10.0  # seconds from the death until the first start is issued
 DEVICE = f"fencing-{RESERVATION}"
 REQUIRED = f"{DEVICE} fences the host, and its first VM starts elsewhere within {LIMIT:.0f} s"
-_JOURNAL = "journalctl -u kvmha-network-wait"
+JOURNAL = "journalctl -u kvmha-network-wait"
+_RELEVANT = re.compile("Initiating start| returned")  # the whole log can have 100 MB
 _START = re.compile(
     r"(?P<second>\w{3} +\d+ \d\d:\d\d:\d\d)(?P<fraction>\.\d+)? .*"
     r"Initiating start operation (?P<resource>\S+)_start_0 (?:locally )?on (?P<host>\S+)"
@@ -50,24 +49,11 @@ def lacking(spec: ClusterSpec, drill: Drill) -> list[str]:
     return []
 
 
-def unready(answer: tuple[str, str] | Unknown) -> str:
-    """Return why a host with this state and reason is not ready; empty if it is."""
-    if isinstance(answer, Unknown):
-        return f"cannot check the fast failover: {answer.reason} (hint: salt-run kvmha.status)"
-    state, reason = answer
-    if state == READY:
-        return ""
-    if not state:
-        return f"the fast failover has not started (hint: salt-run kvmha.deploy; see {_JOURNAL})"
-    hint = "try again in a minute" if state == PREPARING else f"on the node: {_JOURNAL}"
-    return f"the fast failover is {state}: {reason} (hint: {hint})"
-
-
 def unmet(takeover: Takeover) -> list[str]:
     """Return the requirements that ``takeover`` does not meet, each with a next step."""
     problems = []
     if takeover.devices != (DEVICE,):
-        hint = f"on the other nodes: {_JOURNAL}"
+        hint = f"on the other nodes: {JOURNAL}"
         problems.append(f"required: fencing by {DEVICE} alone (hint: {hint})")
     if not takeover.vm or takeover.seconds > LIMIT:
         hint = "on the other nodes: journalctl -u corosync -u pacemaker; also compare the clocks"
@@ -80,7 +66,7 @@ def logged(log: Iterable[str], node: str, vms: Collection[str], death: float) ->
 
     Only lines after ``death``, in seconds since 1970, count.
     """
-    lines = [line for line in log if "Initiating start" in line or " returned" in line]
+    lines = list(filter(_RELEVANT.search, log))
     now = datetime.fromtimestamp(death)
     devices = {
         str(event["device"])

@@ -26,12 +26,14 @@ from kvmha.model.drills import ABORT_MIGRATION, ARRAY_HANG, Drill
 from kvmha.observing.facts.aspects import LOCAL, Aspect
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.readers.on_node import observe
-from kvmha.operations.drills import actions, fast_failover, on_node, preflight, scenarios, store
+from kvmha.operations.drills import actions, on_node, preflight, scenarios, store
 from kvmha.operations.drills.engine import Run
 from kvmha.operations.drills.expectations import Setting
+from kvmha.operations.drills.fast_failover import JOURNAL
 from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.drills.salt_backend import OverSalt, for_all
 from kvmha.operations.vm.migration.moves import NO_LABEL, restarting_vms
+from kvmha.stack.corosync.network_marks import PREPARING, READY
 from kvmha.stack.migration.offers import Question
 from kvmha.stack.migration.on_node import offer
 from kvmha.stack.vms.domain.migration_default import needs_label
@@ -142,7 +144,20 @@ def unready_hosts(nodes: Nodes, drill: Drill) -> list[str]:
     if not any(step.fast_failover for step in drill.steps):
         return []
     states = nodes.try_each(nodes.minions, on_node.fast_failover_state)
-    return [f"{node}: {why}" for node, it in states.items() if (why := fast_failover.unready(it))]
+    return [f"{node}: {why}" for node, it in states.items() if (why := _unready(it))]
+
+
+def _unready(answer: tuple[str, str] | Unknown) -> str:
+    """Return why a host with this state and reason is not ready; empty if it is."""
+    if isinstance(answer, Unknown):
+        return f"cannot check the fast failover: {answer.reason} (hint: salt-run kvmha.status)"
+    state, reason = answer
+    if state == READY:
+        return ""
+    if not state:
+        return f"the fast failover has not started (hint: salt-run kvmha.deploy; see {JOURNAL})"
+    hint = "try again in a minute" if state == PREPARING else f"on the node: {JOURNAL}"
+    return f"the fast failover is {state}: {reason} (hint: {hint})"
 
 
 def _run(nodes: Nodes, setting: Setting) -> DrillRecord:
