@@ -25,6 +25,7 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     mount: str = "",
     bridge: str = "",
     test: bool = False,
+    failover: str = "",
 ) -> dict[str, Any]:
     """Inspect new hosts, ask a few questions, and write the pillar of a new cluster.
 
@@ -44,6 +45,7 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     :param mount: Mount point. Default: ``/srv/vmstore``.
     :param bridge: Bridge of the example VM, or ``none``. Default: the first common bridge.
     :param test: Return the ``pillar`` instead of writing it. Default: ``False``.
+    :param failover: ``fast`` sets ``fencing.fast_failover``, where it fits. Default: ``normal``.
     :return: ``written``, ``notes`` and the ``next`` steps; or ``problems``, with exit status 1.
 
     CLI Example:
@@ -56,7 +58,7 @@ def init(  # noqa: PLR0917 - Salt fills arguments by their names
     from kvmha.operations.cluster.first_pillar import on_master as first_pillar
 
     arguments = {"name": name, "path": path, "watchdog": watchdog, "bridge": bridge}
-    arguments |= {"disk": disk, "filesystem": filesystem, "mount": mount}
+    arguments |= {"disk": disk, "filesystem": filesystem, "mount": mount, "failover": failover}
     for key, value in {"minions": minions, "links": links, "sbd": sbd}.items():
         arguments[key] = value if isinstance(value, str) else ",".join(value)
     answer = answer_of(

@@ -22,6 +22,7 @@ from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pacemaker.cib import merge
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.resources import desired
+from kvmha.stack.resources.fencing import RESERVATION_ID
 from kvmha.stack.services import desired_restarts
 from tests.simulated import cib_tools, sbd_model
 from tests.simulated.simulated_node import Answer, Node, state_result
@@ -44,7 +45,7 @@ class NodeWithFencing(Node):
     @property
     def _has_changed(self) -> bool:
         """Whether the scenario is about fencing; for the others, a plan takes too long."""
-        return self.spec.fencing != self.cluster.first_fencing
+        return self.spec.fencing != self.cluster.first_fencing or RESERVATION_ID in self.cluster.cib
 
     def _read(self, disk: str) -> tuple[Header, dict[str, str]]:
         if disk in self.host.sbd.dead:

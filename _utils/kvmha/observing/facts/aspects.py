@@ -155,6 +155,8 @@ class Storage:
     locks_over: str = ""  # DLM's protocol: tcp or sctp
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)  # by storage-watch
     failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test read hangs
+    fast_failover: str = ""  # a state of ``network_marks``; empty if none is recorded
+    fast_failover_reason: str = ""
 
 
 @immutable

@@ -18,7 +18,7 @@ from typing import Any
 from kvmha.core.immutable import immutable
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import SBD
+from kvmha.model.fencing import RESERVATION, SBD
 from kvmha.observing.facts.aspects import Crm, Events
 from kvmha.observing.facts.snapshot import Snapshot
 
@@ -60,7 +60,7 @@ def devices_of(spec: ClusterSpec, node: str) -> tuple[str, ...]:
     """Return the fencing devices that can fence ``node``, by the pillar."""
     devices = [device.name for device in spec.fencing.devices if node in device.targets]
     if spec.fencing.disks:
-        devices.insert(0, SBD)
+        devices[:0] = (RESERVATION, SBD) if spec.fencing.fast_failover else (SBD,)
     return (*devices, *([WATCHDOG] if spec.fencing.diskless else []))
 
 

@@ -14,6 +14,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.printable import short
 from kvmha.core.unknown import Unknown
 from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import RESERVATION
 from kvmha.observing.facts import fencing_history
 from kvmha.observing.facts.aspects import (
     BASIC,
@@ -29,6 +30,7 @@ from kvmha.observing.problems import (
     backups,
     capacity,
     cluster,
+    fast_failover,
     guests,
     pinned,
     placement_rules,
@@ -159,6 +161,7 @@ def notes(
     return (
         *cluster.disks_spared(spec, status),
         *settings.unsafe(spec, status.snapshot),
+        *fast_failover.unready(spec, status.snapshot),
         *storage.fewer_paths(status),
         *storage.not_queued(spec, status.snapshot),
         *storage.filling(status),
@@ -170,15 +173,17 @@ def notes(
         *vms.busy(status.snapshot),
         *vms.snapshots(status.snapshot),
         *capacity.of_status(spec, status.snapshot),
-        *_unproven(status),
+        *_unproven(spec, status),
         *single_link(spec),
         *_locks_on_one_link(status),
         *guests.unchecked(spec, status.snapshot),
     )
 
 
-def _unproven(status: Status) -> Iterator[Problem]:
+def _unproven(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for device in dict.fromkeys(device for proof in status.ledger for device in proof.devices):
+        if device == RESERVATION and spec.fencing.fast_failover:
+            continue  # no test of fencing uses it, and each host proves it by itself
         if nodes := ", ".join(proof.node for proof in status.ledger if device in proof.unproven):
             text = f"no record that {device} has ever fenced {nodes}"
             yield Problem("", text, code="FENCING_UNPROVEN")

@@ -9,6 +9,7 @@ from dataclasses import field
 from kvmha.core.immutable import immutable
 from kvmha.core.values import timestamp
 from kvmha.model.cluster import ClusterSpec
+from kvmha.model.fencing import RESERVATION, SBD
 from kvmha.model.storage.lvm import CLVMD, LVMLOCKD, SHARED
 from kvmha.model.vms import Vm
 from kvmha.observing.facts import fencing_history
@@ -160,7 +161,8 @@ def links(spec: ClusterSpec, snapshot: Snapshot) -> tuple[LinkState, ...]:
 def _devices(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Device]:
     fences = [(device.name, device.targets) for device in spec.fencing.devices]
     if spec.fencing.disks and "fencing" not in spec.as_found:
-        fences.insert(0, ("sbd", tuple(node.name for node in spec.nodes)))
+        own = (RESERVATION, SBD) if spec.fencing.fast_failover else (SBD,)
+        fences[:0] = [(name, tuple(node.name for node in spec.nodes)) for name in own]
     for name, targets in fences:
         yield Device(name, f"fencing-{name}", snapshot.active_on(f"fencing-{name}"), targets)
 

@@ -20,6 +20,7 @@ from kvmha.stack.fencing import fencer
 from kvmha.stack.host import format_sysconfig as sysconfig
 from kvmha.stack.host import host
 from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources.fencing import for_dead_hosts
 from kvmha.stack.storage import marks
 
 _SECONDS = 300.0  # a fencing device may take ``fencer.answers`` 150 s
@@ -38,7 +39,8 @@ def examination(look: Look, crm: Crm | Unknown) -> Examination | Unknown:
     }
     names = [node.name for node in look.spec.nodes]
     if look.here.node == leader(names, crm.online, crm.flags):
-        readers[_FENCING] = lambda: fencer.answers(look.runner, names)["problems"]
+        insufficient = for_dead_hosts(look.spec)
+        readers[_FENCING] = lambda: fencer.answers(look.runner, names, insufficient)["problems"]
     results, errors = at_once(readers, _SECONDS)
     faults = {name: tuple(results[name]) for name in (_VERIFY, _FENCING) if name in results}
     return Examination(results.get("files", {}), results.get("test files", {}), faults, errors)

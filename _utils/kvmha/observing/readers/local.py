@@ -8,6 +8,7 @@ from kvmha.observing.facts.aspects import Link, Network, Qemu, Storage, Watchdog
 from kvmha.observing.readers.basic import node_names
 from kvmha.observing.readers.look import Look
 from kvmha.stack.corosync import format_tools as corosync_tools
+from kvmha.stack.corosync import network_marks
 from kvmha.stack.fencing import sbd
 from kvmha.stack.fencing import watchdog as fencing_watchdog
 from kvmha.stack.host import uplinks
@@ -44,4 +45,5 @@ def storage(look: Look) -> Storage:
         lockspaces.locks_over(),
         storage_health.unreachable(),
         look.parts({it.mount: partial(check, it) for it in look.spec.storage.filesystems})[1],
+        *network_marks.fast_failover(),
     )

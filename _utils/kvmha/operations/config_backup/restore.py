@@ -36,7 +36,7 @@ from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import settings, versions
-from kvmha.stack.resources.fencing import DISK_PARAMS, SBD_ID
+from kvmha.stack.resources.fencing import DISK_PARAMS, RESERVATION_AGENT, SBD_ID
 from kvmha.stack.resources.shorthands import owners
 from kvmha.stack.resources.transition import simulation, steering
 from kvmha.stack.resources.transition.impact import with_impact
@@ -279,6 +279,7 @@ def _cib(runner: Runner, here: NodeConfig, saved: str, only: str, text: str) -> 
     _refuse_outgrown(here.spec, changes)
     refuse_unwatched(here.spec, marked, root)
     _refuse_missing_sbd_agent(here, marked, root)
+    refuse_reservation(here.spec, marked, root)
     if _is_erased(root):  # as after ``_clean_up``
         etree.strip_elements(root, "lrm_resource", "transient_attributes")
     base = xml_text.text_of(root)
@@ -371,6 +372,16 @@ def with_present(spec: ClusterSpec, saved: str, current: Any) -> str:
             value = ("," if agent == "fence_sbd" else ";").join(disks)
             settings.put(resource, "instance_attributes", DISK_PARAMS[agent], value)
     return xml_text.text_of(former)
+
+
+def refuse_reservation(spec: ClusterSpec, restored: Any, current: Any) -> None:
+    """Raise Refused if the backup would add the fence device of a fast failover that is off."""
+    saved, in_use = (
+        it.xpath(".//primitive[@type=$it]", it=RESERVATION_AGENT) for it in (restored, current)
+    )
+    if saved and not in_use and not spec.fencing.fast_failover:
+        hint = "restore a later backup, or single objects: only=cib/ID"
+        raise Refused("the backup has a fast failover, but the pillar has none", hint=hint)
 
 
 def refuse_unwatched(spec: ClusterSpec, restored: Any, current: Any) -> None:

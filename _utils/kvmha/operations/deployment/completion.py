@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 
 from kvmha.core import printable
 from kvmha.core.allowance import Allowance
-from kvmha.core.errors import Problem
+from kvmha.core.errors import Problem, TimedOut
 from kvmha.core.plan import DEPLOY
-from kvmha.jobs import excuses
+from kvmha.jobs import excuses, gather
 from kvmha.jobs.health import keep_as_latest
+from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.observing.problems import gates, sickness
+from kvmha.model.cluster import ClusterSpec
+from kvmha.observing.facts.aspects import BASIC, Aspect
+from kvmha.observing.facts.snapshot import Snapshot
+from kvmha.observing.problems import fast_failover, gates, sickness
 from kvmha.observing.problems.grouping import grouped
 from kvmha.operations.deployment import copies, installations
 from kvmha.operations.plans import cluster_plan
@@ -19,10 +24,12 @@ from kvmha.operations.plans.decisions import decisions
 from kvmha.operations.plans.survey import Survey
 from kvmha.operations.steps import surveying
 from kvmha.operations.steps.stages import VALIDATED, steps
+from kvmha.stack.fencing.desired_fast_failover import is_expected, obstacle
 from kvmha.stack.host.desired_runtime import RESET
 from kvmha.stack.stages.steps import Kind
 
 _MOST = 3  # addresses that a line names
+_PREPARATION = 60  # seconds to wait for the hosts' proof of the fast failover
 
 
 def left(master: Master) -> tuple[list[str], list[str]]:
@@ -56,7 +63,32 @@ def left(master: Master) -> tuple[list[str], list[str]]:
         lines += ["These changes were not reported, and cannot be checked:", *reasons]
     hint = f"(hint: {DEPLOY} again; if they remain, send salt-run kvmha.support with a bug report)"
     notes = _side_effects(master, is_partial=is_partial) + sickness.notes(cluster, snapshot)
+    if not lines and is_expected(cluster):
+        notes += _fast_failover(Nodes.of(master, pillar, cluster), cluster, snapshot)
+    elif not lines and cluster.fencing.fast_failover:
+        notes.append(f"the cluster keeps SBD, without a fast failover: {obstacle(cluster)}")
     return [*lines, hint] if lines else [], notes
+
+
+def _fast_failover(nodes: Nodes, cluster: ClusterSpec, snapshot: Snapshot) -> list[str]:
+    """Wait for the hosts that are preparing the fast failover; return notes on the outcome."""
+    names = nodes.master.in_service(cluster)
+
+    def preparing() -> str:
+        nonlocal snapshot
+        if fast_failover.preparing(snapshot):
+            snapshot = gather.observe_cluster(nodes, BASIC | {Aspect.STORAGE}, names=names)
+        hosts = ", ".join(fast_failover.preparing(snapshot))
+        return f"the fast failover is being proven on {hosts}" if hosts else ""
+
+    with suppress(TimedOut):
+        nodes.master.wait(preparing, timeout=_PREPARATION, interval=2)
+    if reasons := grouped(fast_failover.unready(cluster, snapshot), names):
+        return reasons
+    proven = fast_failover.ready(snapshot)
+    if unknown := ", ".join(node.name for node in cluster.nodes if node.name not in proven):
+        return [f"the fast failover is not yet proven on {unknown} (hint: salt-run kvmha.status)"]
+    return ["the fast failover is proven: the array shuts a dead host out"]
 
 
 def _unconfirmed(master: Master, seen: Survey) -> Iterator[Problem]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from datetime import timedelta
 
 from kvmha.core.address import NODE, PRIMITIVE, Address
@@ -12,13 +13,17 @@ from kvmha.core.typed_values import duration_of
 from kvmha.core.values import SECOND, ZERO, whole_seconds
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.fencing import SBD, FencingDevice
+from kvmha.model.fencing import RESERVATION, SBD, FencingDevice
+from kvmha.stack.fencing import desired_fast_failover, validate_fast_failover
 from kvmha.stack.pacemaker.cib import watchdog_wait
 from kvmha.stack.resources.fencing import delays_of
 from kvmha.stack.resources.fencing_order import boards, levels_of
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3 * SECOND, 4 * SECOND
+# The consensus timeout for a dead host in a fast failover, and the time to reserve the LUNs.
+_FAST_CONSENSUS, _RESERVING = SECOND, SECOND
+_PRICE = "a host that freezes wholly for four seconds is fenced"
 _KEYS = {  # the settings that affect the failover time, by kind of address
     "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
     NODE: ("",),
@@ -39,6 +44,8 @@ class FailoverTime:
     fail, which takes up to ``timeout``. ``with_power`` is the total if the BMCs keep their power.
     ``needs_power`` is True if only BMCs can fence the node. All times then assume that the BMCs
     have power.
+
+    ``is_fast`` is True for a fast failover. ``fallback`` is then the total by SBD.
     """
 
     seconds: int
@@ -52,10 +59,20 @@ class FailoverTime:
     timeout: int = 0
     with_power: int | None = None
     needs_power: bool = False
+    is_fast: bool = False
 
     def text(self) -> str:
         """Return the expected failover time and its parts as one line."""
         title = "Expected failover after a power loss:"
+        if self.is_fast:
+            token = whole_seconds(timeouts.FAST_TOKEN)
+            consensus = self.detection - token
+            return (
+                f"{title} about {self.seconds} s (token {token}, consensus {consensus},"
+                f" fencing by {self.devices} {self.fencing}, start {self.start}), plus the guest's"
+                f" boot; up to {self.fallback} s by {SBD} if the host is not wholly dead. The"
+                f" price: {_PRICE}"
+            )
         about = "up to" if self.delays else "about"
         delays = f"delays {self.delays}, " if self.delays else ""
         timeout = f"timeout of {self.boards} {self.timeout}, " if self.boards else ""
@@ -77,7 +94,31 @@ class FailoverTime:
 def expected(spec: ClusterSpec) -> FailoverTime | None:
     """Return the failover time of ``spec``; None if the pillar has no fence device."""
     times = filter(None, (_of_node(spec, node.name) for node in spec.nodes))
-    return max(times, key=lambda time: (time.needs_power, time.seconds), default=None)
+    slowest = max(times, key=lambda time: (time.needs_power, time.seconds), default=None)
+    return _fast(slowest) if slowest and desired_fast_failover.is_expected(spec) else slowest
+
+
+def offer(spec: ClusterSpec) -> str:
+    """Return the time and the price of ``fencing.fast_failover``, if it is off and would fit."""
+    if spec.fencing.fast_failover or not validate_fast_failover.fits(spec):
+        return ""
+    time = expected(replace(spec, fencing=replace(spec.fencing, fast_failover=True)))
+    return f"about {time.seconds} s after a power loss, but {_PRICE}" if time else ""
+
+
+def _fast(by_sbd: FailoverTime) -> FailoverTime:
+    detection = whole_seconds(timeouts.FAST_TOKEN + _FAST_CONSENSUS)
+    fencing = whole_seconds(_RESERVING)
+    return FailoverTime(
+        seconds=detection + fencing + by_sbd.start,
+        detection=detection,
+        delays=0,
+        fencing=fencing,
+        start=by_sbd.start,
+        devices=RESERVATION,
+        fallback=by_sbd.seconds,
+        is_fast=True,
+    )
 
 
 def is_affected(changes: Iterable[Change]) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Any
 
 from kvmha.core.runner import Result, Runner
@@ -23,12 +23,14 @@ def fence(runner: Runner, node: str, timeout: int = 300) -> float:
     return runner.run(argv, timeout=timeout + 30).seconds
 
 
-def answers(runner: Runner, nodes: Sequence[str]) -> dict[str, Any]:
+def answers(
+    runner: Runner, nodes: Sequence[str], insufficient: Collection[str] = ()
+) -> dict[str, Any]:
     """Return whether fencing would work now: each node's devices, and each device's answer.
 
     Keys: ok; devices ({name: "" or what its monitor said}); nodes ({name: [devices that can
     fence it]}); problems (sentences). With diskless SBD the device is ``watchdog``. Starts a
-    program for each device and each node.
+    program for each device and each node. A node needs a device that is not ``insufficient``.
     """
     registered = runner.attempt(["stonith_admin", "--list-registered"])
     if registered is None or registered.returncode in NOT_CONNECTED:
@@ -49,7 +51,7 @@ def answers(runner: Runner, nodes: Sequence[str]) -> dict[str, Any]:
         for node in nodes
     }
     problems = [f"fencing device {name}: {error}" for name, error in devices.items() if error]
-    problems += [f"no device can fence {node}" for node, capable in able.items() if not capable]
+    problems += [f"no device can fence {node}" for node in able if {*able[node]} <= {*insufficient}]
     return {"ok": not problems, "devices": devices, "nodes": able, "problems": problems}
 
 

@@ -17,6 +17,7 @@ from kvmha.model.fencing import LOST, RESERVATION, SBD
 from kvmha.stack.fencing import fencer, sbd
 from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
+from kvmha.stack.resources.fencing import for_dead_hosts
 from kvmha.stack.resources.transition import consequences, simulation
 
 
@@ -28,7 +29,7 @@ def status(runner: Runner, spec: ClusterSpec) -> dict[str, Any]:
     first, from crm_mon).
     """
     names = [node.name for node in spec.nodes]
-    answers = fencer.answers(runner, names)
+    answers = fencer.answers(runner, names, for_dead_hosts(spec))
     devices = {
         name: {"registered": name in answers["devices"], "error": answers["devices"].get(name, "")}
         for name in dict.fromkeys((*_expected_devices(spec), *answers["devices"]))

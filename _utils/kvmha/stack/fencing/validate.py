@@ -14,6 +14,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import repeated, sbd_devices
 from kvmha.model.rules import objects_rule, rule
 from kvmha.model.storage import SHARED
+from kvmha.stack.resources.fencing import for_dead_hosts
 from kvmha.stack.resources.rules.objects import Objects, value_of
 
 _WATCHDOG_LEAST = timedelta(seconds=5)
@@ -159,7 +160,10 @@ def fencing_is_enabled(objects: Objects) -> Iterator[Problem]:
     Source: Pacemaker Explained, "Fencing": a device whose target-role is Stopped is not used.
     """
     devices = [
-        placed for placed in objects.all if objects.agent(placed.resource).startswith("stonith:")
+        placed
+        for placed in objects.all
+        if objects.agent(placed.resource).startswith("stonith:")
+        and placed.resource.id not in for_dead_hosts(objects.spec)
     ]
     roles = {str(value_of(placed.resource.meta, "target-role")).lower() for placed in devices}
     if roles == {"stopped"}:

@@ -18,7 +18,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import Placement
 from kvmha.stack.pacemaker.format_tools import agent_of
 
-_FENCER = "stonith:"
+_FENCER, _RESERVATION = "stonith:", "stonith:fence_kvmha"
 _FENCE = re.compile(r"fence \((?P<action>.*)\)", re.IGNORECASE)
 # A guest node is named with the resource that it runs in: "guest1 (resource: vm-guest1)".
 _GUEST = re.compile(r"(?P<node>.+) \(resource: (?P<resource>.+)\)")
@@ -46,6 +46,7 @@ class Action:
     now, ``target`` the one that it will be on; either may be empty. ``role`` and ``next_role``
     are those of a promotable resource. ``fencing`` is not set for unfencing. ``fencer`` is set for
     a resource that fences: a device of Pacemaker's fencer, in which nothing runs.
+    ``is_reservation`` is set for that of a fast failover, which always has SBD behind it.
     """
 
     verb: str
@@ -58,6 +59,7 @@ class Action:
     of_node: bool = False
     fencing: bool = False
     fencer: bool = False
+    is_reservation: bool = False
 
     @property
     def is_redefinition(self) -> bool:
@@ -88,12 +90,14 @@ def actions(root: Any) -> tuple[Action, ...]:
 
 def _actions(root: Any) -> Iterator[Action]:
     fencers = resources_of_agent(root, _FENCER)
+    reservations = resources_of_agent(root, _RESERVATION)
     for element in root.iterfind("actions/*"):
         if element.tag == "node_action":
             yield _node_action(element)
         elif element.tag == "rsc_action" and element.get("blocked") != "true":
             action = _resource_action(element)
-            yield replace(action, fencer=action.resource in fencers)
+            name = action.resource
+            yield replace(action, fencer=name in fencers, is_reservation=name in reservations)
 
 
 def _node_action(element: Any) -> Action:

@@ -11,6 +11,7 @@ import kvmha.stack.corosync.validate_quorum
 import kvmha.stack.disks.validate_owners
 import kvmha.stack.fencing.validate
 import kvmha.stack.fencing.validate_devices
+import kvmha.stack.fencing.validate_fast_failover
 import kvmha.stack.fencing.validate_targets
 import kvmha.stack.monitoring.validate
 import kvmha.stack.notifications.validate

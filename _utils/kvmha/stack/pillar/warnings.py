@@ -17,6 +17,7 @@ from kvmha.model.schema.kinds import usual_time
 from kvmha.model.storage import SHARED
 from kvmha.model.volumes import lookup
 from kvmha.stack.corosync.warnings import fencing_loop
+from kvmha.stack.fencing.desired_fast_failover import obstacle_warnings
 from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.resources import placement
 from kvmha.stack.resources.overlay import flatten
@@ -37,6 +38,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
         *(fencing_loop, path_warnings, _aliases, _backups, _drbd, implied_pins, _too_large),
+        obstacle_warnings,
     )
     return [problem for check in checks for problem in check(spec)]
 

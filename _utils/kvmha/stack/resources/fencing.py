@@ -67,6 +67,11 @@ def devices(spec: ClusterSpec, agent: str) -> list[Resource]:
     return [*disks, *fast, *(_device(spec, device) for device in spec.fencing.devices)]
 
 
+def for_dead_hosts(spec: ClusterSpec) -> set[str]:
+    """Return the resources that fence only a dead host, and so replace no other device."""
+    return {RESERVATION_ID} if spec.fencing.fast_failover else set()
+
+
 def _reservation_device(spec: ClusterSpec) -> Resource:
     """Return the resource that fences a dead host by SCSI reservations. See ADR 111."""
     params = {

@@ -32,8 +32,13 @@ def levels(spec: ClusterSpec) -> list[Level]:
 
 
 def levels_of(spec: ClusterSpec, node: str) -> list[tuple[str, ...]]:
-    """Return the devices of each fencing level of ``node``, in the order of their use."""
-    own = (level for level in levels(spec) if _applies(level, node))
+    """Return the devices of each fencing level of ``node``, in the order of their use.
+
+    The reservation of a fast failover is left out: it needs SBD, and fences only a dead host.
+    """
+    own = [level for level in levels(spec) if _applies(level, node)]
+    if spec.fencing.fast_failover:
+        own = [level for level in own if level.devices != (RESERVATION,)]
     return [level.devices for level in sorted(own, key=lambda level: level.level)]
 
 

@@ -151,6 +151,8 @@ def test_fencing_answers_and_fences_with_a_device_that_works(node):
     answer = fencer.answers(node(), ["ha-host1", "elsewhere"])
     assert answer["nodes"]["ha-host1"] == ["fencing-null"]
     assert answer["problems"] == ["no device can fence elsewhere"]
+    alone = fencer.answers(node(), ["ha-host1"], insufficient=["fencing-null"])
+    assert alone["problems"] == ["no device can fence ha-host1"]
     assert fencer.fence(node(), "ghost", timeout=120) > 0
     events = pacemaker.status(node())["fencing_history"]
     assert [(event["target"], event["status"]) for event in events] == [("ghost", "success")]

@@ -114,6 +114,15 @@ def test_the_ledger_outlives_the_history_of_the_cluster():
     assert fencing_history.merge(SPEC, first, snapshot_from(SPEC, answers, now)) == first
 
 
+def test_with_a_fast_failover_a_fencing_is_not_credited_to_sbd():
+    spec = replace(SPEC, fencing=replace(SPEC.fencing, fast_failover=True))
+    now, answers, _ = read("healthy")
+    found = status(spec, snapshot_from(spec, answers, now))
+    assert [device.name for device in found.devices] == ["reservation", "sbd"]
+    assert found.ledger[2].time and not found.ledger[2].proven
+    assert not [note for note in found.notes if "reservation has ever" in note]
+
+
 def test_the_manual_shows_what_is_printed():
     manual = (FOLDER.parents[2] / "docs" / "how-to" / "status.md").read_text()
     parts = (FOLDER / "two_partitions" / "status.txt").read_text().partition("\nlink 0")[0]

@@ -105,3 +105,18 @@ def test_the_text_has_it_only_if_a_change_affects_it(example, address, is_shown)
     assert data["failover_time"]["seconds"] == 58
     assert ("Expected failover" in preview.text(data)) == is_shown
     assert "about 58 s" in preview.text(data, details=True)
+
+
+def test_a_fast_failover_states_both_times_and_its_price(example, changed):
+    pillar = changed(example("lab"), {"fencing.fast_failover": True})
+    assert failover_time.expected(load(pillar)).text() == (
+        "Expected failover after a power loss: about 10 s (token 4, consensus 1, fencing by"
+        " reservation 1, start 4), plus the guest's boot; up to 58 s by sbd if the host is not"
+        " wholly dead. The price: a host that freezes wholly for four seconds is fenced"
+    )
+
+
+def test_an_obstacle_leaves_the_time_of_sbd(example, changed):
+    pillar = changed(example("lab"), {"storage.filesystems[0].device": "/dev/drbd1"})
+    with_key = changed(pillar, {"fencing.fast_failover": True})
+    assert failover_time.expected(load(with_key)) == failover_time.expected(load(pillar))

@@ -11,6 +11,7 @@ import yaml
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.core.immutable import immutable
 from kvmha.core.values import rounded_size
+from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema.written import yaml_line
 from kvmha.operations.cluster.first_pillar import inventory
 from kvmha.operations.cluster.first_pillar.inventory import BY_ID, SOFTDOG, Hosts, SharedDisk
@@ -33,6 +34,8 @@ class Draft:
     filesystem: str = "ocfs2"
     mount: str = f"/srv/{_STORE}"
     bridge: str = ""
+    fast_failover: bool = False
+    fast_failover_offer: str = ""  # its time and price; empty if it does not fit
 
 
 @immutable
@@ -45,10 +48,15 @@ class Destination:
     top: str  # the existing top file, if any
 
 
+def spec_of(draft: Draft) -> ClusterSpec:
+    """Load the pillar of ``draft``; raise InvalidInput if it has errors."""
+    return load(yaml.safe_load(render(draft))["kvmha"])
+
+
 def validated(draft: Draft) -> Draft:
     """Return ``draft`` if its pillar is valid for its hosts; otherwise raise KvmhaError."""
     try:
-        spec = load(yaml.safe_load(render(draft))["kvmha"])
+        spec = spec_of(draft)
         for version in {host.corosync for host in draft.hosts.values()}:
             validate_version.fitted(spec, version)
     except InvalidInput as error:
@@ -95,6 +103,9 @@ def _fencing(draft: Draft) -> Iterator[str]:
         yield f"      watchdog_device: {draft.watchdog}"
     if module := inventory.watchdogs(draft.hosts).get(draft.watchdog):
         yield f"      watchdog_module: {yaml_line(module)}"
+    if draft.fast_failover_offer:
+        yield f"    # {draft.fast_failover_offer.capitalize()}."
+        yield "    fast_failover: true" if draft.fast_failover else "    # fast_failover: true"
 
 
 def _sbd(draft: Draft) -> dict[str, SharedDisk]:

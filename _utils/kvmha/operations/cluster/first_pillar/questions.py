@@ -9,9 +9,10 @@ from dataclasses import replace
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import MIB
 from kvmha.operations.cluster.first_pillar import inventory
-from kvmha.operations.cluster.first_pillar.desired import Draft, validated
+from kvmha.operations.cluster.first_pillar.desired import Draft, spec_of, validated
 from kvmha.operations.cluster.first_pillar.dialogue import NONE, Dialogue, Question
 from kvmha.operations.cluster.first_pillar.inventory import SOFTDOG, Hosts, SharedDisk
+from kvmha.operations.plans import failover_time
 
 _MOST_NODES = 32
 _FEW_MINIONS = 3  # more than these are probably not all meant
@@ -64,7 +65,7 @@ def ask_cluster(dialogue: Dialogue, name: str, hosts: Hosts) -> Draft:
         draft = ask(dialogue, draft)
     for ask in (_filesystem, _mount, _bridge) if draft.disk else ():
         draft = ask(dialogue, draft)
-    return validated(draft)
+    return validated(_fast_failover(dialogue, validated(draft)))
 
 
 def notes(draft: Draft) -> Iterator[str]:
@@ -194,6 +195,20 @@ def _mount(dialogue: Dialogue, draft: Draft) -> Draft:
         return validated(replace(draft, mount=mount))
 
     return dialogue.ask(Question("mount", "Where do the nodes mount it?", draft.mount), accept)
+
+
+def _fast_failover(dialogue: Dialogue, draft: Draft) -> Draft:
+    offer = failover_time.offer(spec_of(draft))
+    if not (offer or dialogue.arguments.get("failover")):
+        return draft
+    choices = {"normal": "fencing by SBD"} | ({"fast": offer} if offer else {})
+    excluded = {} if offer else {"fast": "it needs SBD disks, and the VMs on a multipath LUN"}
+    title = "How fast do the VMs of a dead host start elsewhere?"
+    offered = replace(draft, fast_failover_offer=offer)
+    return dialogue.ask(
+        Question("failover", title, "normal", choices, excluded),
+        lambda answer: replace(offered, fast_failover=answer == "fast"),
+    )
 
 
 def _bridge(dialogue: Dialogue, draft: Draft) -> Draft:

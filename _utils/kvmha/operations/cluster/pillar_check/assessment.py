@@ -49,12 +49,14 @@ _Findings = Iterator[_Finding]
 class Assessment:
     """The failures that a cluster survives or does not survive, as lines of text.
 
-    ``cannot_migrate`` maps each VM that cannot migrate live to the reason.
+    ``cannot_migrate`` maps each VM that cannot migrate live to the reason. ``fast_failover`` offers
+    that key, or says why it does not apply.
     """
 
     summary: str
     failover: str
     failover_seconds: int | None
+    fast_failover: str
     survives: list[str]
     does_not_survive: list[str]
     single_points: list[str]
@@ -76,7 +78,7 @@ class Assessment:
             _UNKNOWN: self.unknown,
         }
         blocks = ("\n  ".join([f"{title}:", *lines]) for title, lines in sections.items() if lines)
-        return "\n".join(filter(None, (self.summary, self.failover, *blocks)))
+        return "\n".join(filter(None, (self.summary, self.failover, self.fast_failover, *blocks)))
 
 
 def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
@@ -93,6 +95,7 @@ def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
         summary=_summary(spec, is_short=is_short),
         failover=time.text() if time else "",
         failover_seconds=time.seconds if time and not time.needs_power else None,
+        fast_failover=_fast_failover(spec) if has_peers else "",
         survives=lines[_SURVIVES],
         does_not_survive=lines[_FAILS],
         single_points=lines[_SINGLE],
@@ -103,6 +106,15 @@ def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
         },
         unknown=lines[_UNKNOWN],
     )
+
+
+def _fast_failover(spec: ClusterSpec) -> str:
+    if spec.fencing.diskless:
+        return "fencing.fast_failover does not apply: SBD has no disks"
+    if spec.storage.ocfs2_stack == "o2cb":
+        return "fencing.fast_failover does not apply: storage.ocfs2.stack is o2cb"
+    offer = failover_time.offer(spec)
+    return f"With fencing.fast_failover: {offer}" if offer else ""
 
 
 def _summary(spec: ClusterSpec, *, is_short: bool) -> str:

@@ -69,6 +69,8 @@ def _is_harmless(action: Action) -> bool:
     """Return True for the restart of a fencing resource or of the watch; a stop is not harmless."""
     if action.resource == link_faults.WATCH:  # it stops when no VM has an uplink any more
         return True
+    if action.is_reservation:  # it stops when the fast failover is turned off, and SBD remains
+        return True
     return (action.fencer or action.resource in (WATCH, RETRY)) and bool(action.target)
 
 

@@ -289,3 +289,14 @@ def test_nothing_that_a_minion_reports_is_run_by_jinja_or_the_terminal(init, rep
     assert len(written) > 10
     assert not re.search(r"\{[{%#]|evil", "".join(written))
     assert not re.search("\x1b|\nevil", capsys.readouterr().err)
+
+
+def test_the_fast_failover_is_offered_for_a_multipath_lun(init, reports, capsys):
+    with pytest.raises(KvmhaError, match="fast cannot be used: it needs"):
+        init(failover="fast")
+    for report in reports.values():
+        disk(report, "vmstore").update(wwid=WWID, paths=2)
+    declined = text_of(init("\n" * (QUESTIONS + 1)))
+    assert "fast    about 10 s after a power loss, but a host" in capsys.readouterr().err
+    assert "four seconds is fenced.\n    # fast_failover: true\n" in declined
+    assert spec_of(init(failover="fast", path="fast.sls")).fencing.fast_failover

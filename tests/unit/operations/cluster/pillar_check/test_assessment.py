@@ -176,3 +176,24 @@ def test_the_tolerated_loss_is_that_of_trying_all_combinations(votes, tie_breake
     losses = (lost for count in range(len(ids)) for lost in combinations(ids, count + 1))
     fatal = next(lost for lost in losses if not host_loss.keeps_quorum(rules, lost))
     assert host_loss.tolerated(rules) == len(fatal) - 1
+
+
+@pytest.mark.parametrize(
+    ("name", "changes", "words"),
+    [
+        ("three_node", {}, "With fencing.fast_failover: about 10 s after a power loss, but a host"),
+        ("three_node", {"fencing.fast_failover": True}, ""),
+        ("three_node", {"corosync.token": "3s"}, ""),
+        ("three_node", {"storage.filesystems[0].device": "/dev/disk/by-id/scsi-one-path"}, ""),
+        ("three_node", {"storage.filesystems[0].device": "/dev/drbd1"}, ""),
+        ("diskless", {}, "fencing.fast_failover does not apply: SBD has no disks"),
+        ("o2cb", {}, "fencing.fast_failover does not apply: storage.ocfs2.stack is o2cb"),
+    ],
+)
+def test_the_fast_failover_is_offered_only_where_it_fits(example, changed, name, changes, words):
+    assessment = assess(load(changed(example(name), changes)))
+    assert bool(assessment.fast_failover) == bool(words) and words in assessment.text()
+
+
+def test_the_reservation_is_no_substitute_for_the_sbd_disk(site):
+    assert "the SBD disk is down" in site({"fencing": SBD | {"fast_failover": True}}).text()

@@ -1,0 +1,1 @@
+fencing.fast_failover: false

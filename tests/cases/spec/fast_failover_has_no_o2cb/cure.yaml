@@ -1,0 +1,1 @@
+storage.ocfs2.stack: pcmk

@@ -1,0 +1,1 @@
+fencing.sbd: {devices: [/dev/disk/by-id/scsi-sbd]}

@@ -1,0 +1,2 @@
+fencing.fast_failover: true
+fencing.sbd.devices: []

@@ -1,0 +1,2 @@
+fencing.fast_failover: true
+as_found: [hosts, corosync, fencing, services]

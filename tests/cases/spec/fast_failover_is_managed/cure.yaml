@@ -1,0 +1,1 @@
+as_found: [hosts]

@@ -1,0 +1,1 @@
+cib.properties.priority-fencing-delay: null

@@ -1,0 +1,2 @@
+corosync.token: 4s
+fencing.priority_delay: 0s

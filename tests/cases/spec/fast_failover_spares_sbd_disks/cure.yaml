@@ -1,0 +1,1 @@
+fencing.sbd.devices[0]: /dev/disk/by-id/scsi-sbd

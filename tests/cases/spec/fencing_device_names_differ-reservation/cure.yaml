@@ -1,0 +1,1 @@
+fencing.devices[0].name: ipmi1

@@ -1,0 +1,2 @@
+fencing.fast_failover: true
+cib.resources: [{id: fencing-sbd, meta: {target-role: Stopped}}]

@@ -1,0 +1,1 @@
+cib.resources: []
