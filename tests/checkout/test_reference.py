@@ -79,6 +79,7 @@ def test_every_code_of_the_status_is_on_its_page():
         *("observing/problems/guests.py", "stack/vms/actions/snapshots/listing.py"),
         "stack/pacemaker/cib/marks.py",
         "observing/problems/settings.py",
+        "observing/problems/fast_failover.py",
         "observing/problems/pinned.py",
         "observing/problems/placement_rules.py",
         "operations/status/on_master.py",

@@ -26,9 +26,6 @@ FILES = sorted(
 EXCEPTIONS = {
     "ClusterSpec.firewalld": "tests/contract/stack/host/test_firewall.py needs a real one",
     "Cluster.former_names": "tests/long/test_settings_live.py needs a cluster to rename",
-    "ClusterSpec.as_found": (
-        "tests/unit/operations/cluster/adoption/test_desired.py makes its pillars"
-    ),
     "ClusterSpec.backups": (
         "tests/contract/operations/config_backup/test_restore.py: a limit, no part of a document"
     ),

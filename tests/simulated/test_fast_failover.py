@@ -28,7 +28,6 @@ class Uncached(dict):
 def turned_on(site_with, changed, monkeypatch):
     """Return a function that sets the key. ha-host2 is in ``state`` for the next ``seconds``."""
     observe = Minion.kvmha_observe__node
-    monkeypatch.setattr(simulated_world, "_ANSWERS", Uncached())
 
     def make(state=READY, seconds=0, changes=None):
         site = site_with(changes)
@@ -38,9 +37,14 @@ def turned_on(site_with, changed, monkeypatch):
         def with_state(node, **options):
             is_late = node.host.name == "ha-host2" and node.cluster.time < until
             now, reason = (state, "one path") if is_late else (READY, "")
-            return observe(node, **options) | {"fast_failover": now, "fast_failover_reason": reason}
+            return observe(node, **options) | {
+                "fast_failover_ready": now == READY,
+                "fast_failover_preparing": now == PREPARING,
+                "fast_failover_reason": reason,
+            }
 
         monkeypatch.setattr(Minion, "kvmha_observe__node", with_state)
+        simulated_world._ANSWERS = Uncached()  # monkeypatch restores it
         return site
 
     return make

@@ -155,8 +155,9 @@ class Storage:
     locks_over: str = ""  # DLM's protocol: tcp or sctp
     unreachable: Mapping[str, Unreachable] = field(default_factory=dict)  # by storage-watch
     failing: Mapping[str, str] = field(default_factory=dict)  # where an earlier test read hangs
-    fast_failover: str = ""  # a state of ``network_marks``; empty if none is recorded
-    fast_failover_reason: str = ""
+    fast_failover_ready: bool = False
+    fast_failover_preparing: bool = False
+    fast_failover_reason: str = ""  # why it is not ready
 
 
 @immutable

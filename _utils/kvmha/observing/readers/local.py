@@ -40,10 +40,13 @@ def watchdog(look: Look) -> Watchdog:
 def storage(look: Look) -> Storage:
     """Read DLM's state, the report of storage-watch, and the locks of earlier test reads."""
     check = partial(answers.require, seconds=look.seconds, light=True)
+    state, reason = network_marks.fast_failover()
     return Storage(
         lockspaces.lockspaces(),
         lockspaces.locks_over(),
         storage_health.unreachable(),
         look.parts({it.mount: partial(check, it) for it in look.spec.storage.filesystems})[1],
-        *network_marks.fast_failover(),
+        fast_failover_ready=state == network_marks.READY,
+        fast_failover_preparing=state == network_marks.PREPARING,
+        fast_failover_reason=reason,
     )

@@ -85,9 +85,9 @@ def obstacle_warnings(spec: ClusterSpec) -> Iterator[Problem]:
 
 def is_multipath(spec: ClusterSpec, device: str) -> bool:
     """Return True if the pillar shows that ``device`` is a multipath map."""
-    aliases = spec.storage.multipath.aliases
-    is_alias = any(key(spec, device) == f"wwid {alias.wwid}" for alias in aliases)
-    return is_alias or _MULTIPATH.match(device) is not None
+    names = (alias.name or alias.wwid for alias in spec.storage.multipath.aliases)
+    maps = {key(spec, f"/dev/mapper/{name}") for name in names}
+    return key(spec, device) in maps or _MULTIPATH.match(device) is not None
 
 
 def _obstacles(spec: ClusterSpec) -> list[Writable]:
