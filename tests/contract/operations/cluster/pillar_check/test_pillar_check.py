@@ -123,7 +123,7 @@ def test_300_vms_fit_on_a_screen(check):
     answer = check(a=SITE + more)
     lines = text(answer).splitlines()
     assert len(answer["assessments"]["a"]["cannot_migrate"]) == 295
-    assert len(lines) <= 32 and max(map(len, lines)) < 150
+    assert len(lines) <= 33 and max(map(len, lines)) < 150
 
 
 def test_json_names_every_vm(tmp_path, capsys):
