@@ -70,8 +70,8 @@ class FailoverTime:
             return (
                 f"{title} about {self.seconds} s (token {token}, consensus {consensus},"
                 f" fencing by {self.devices} {self.fencing}, start {self.start}), plus the guest's"
-                f" boot; up to {self.fallback} s by {SBD} if the host is not wholly dead. The"
-                f" price: {_PRICE}"
+                f" boot; up to {self.fallback} s by {SBD} if the host is not wholly dead. In"
+                f" return, {_PRICE}"
             )
         about = "up to" if self.delays else "about"
         delays = f"delays {self.delays}, " if self.delays else ""

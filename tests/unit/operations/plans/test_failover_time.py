@@ -112,7 +112,7 @@ def test_a_fast_failover_states_both_times_and_its_price(example, changed):
     assert failover_time.expected(load(pillar)).text() == (
         "Expected failover after a power loss: about 10 s (token 4, consensus 1, fencing by"
         " reservation 1, start 4), plus the guest's boot; up to 58 s by sbd if the host is not"
-        " wholly dead. The price: a host that freezes wholly for four seconds is fenced"
+        " wholly dead. In return, a host that freezes wholly for four seconds is fenced"
     )
 
 
