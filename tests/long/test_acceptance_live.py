@@ -75,7 +75,7 @@ def test_it_fails_where_fencing_does_not_work(story):
     with broken_fencing(story):
         answer = run(story, "allow=resource_restart", "confirm=alpha")
     assert (answer["retcode"], answer["failed"]) == (1, FENCINGS[:1])
-    assert answer["not run"] == [*FENCINGS[1:], "lose_san"]
+    assert answer["not run"] == [*FENCINGS[1:], "lose_san", "lose_network"]
     harmless = ["plan", "maintenance", "vm", "migration", "snapshot", "backup", "clean-up"]
     assert answer["passed"] == harmless
     assert_anonymous(story, answer)
@@ -85,8 +85,8 @@ def test_it_fails_where_fencing_does_not_work(story):
 @pytest.mark.disrupts(hosts=4, vms=["*"], reverts=[NAME])  # the new VM counts from zero
 def test_it_continues_and_passes_after_the_repair(story):
     answer = run(story, "allow=resource_restart", "confirm=alpha")
-    assert (answer["retcode"], answer["skipped"]) == (0, ["lose_link"])
-    assert {*FENCINGS, "lose_san"} <= {*answer["passed"]}
+    assert (answer["retcode"], answer["skipped"]) == (0, ["lose_link", "fast_failover"])
+    assert {*FENCINGS, "lose_san", "lose_network"} <= {*answer["passed"]}
     faults = [it for it in answer["checks"] if it["name"] in (*FENCINGS, "lose_san")]
     assert all(it["downtimes"][NAME] > 0 for it in faults)
     assert "pacemaker" in answer["versions"]

@@ -23,9 +23,10 @@ from tests.manual.test_manual_pillars import PILLARS
 pytestmark = pytest.mark.lab
 
 # This lab has one link: the refusal is what can be seen. With two: test_links_live.py.
-LACKING = {"lose_link": "requires two links"}
+LACKING = {"lose_link": "requires two links", "fast_failover": "requires fencing.fast_failover"}
 HARMLESS = ("lose_link", "lose_sbd_disk", "lose_array", "kill_libvirtd", "restart_libvirtd")
 HARMLESS += ("fill_filesystem", "clock_jump", "migration_storm", "abort_migration", "uneven_array")
+HARMLESS += ("fast_failover",)
 OUTAGES = {name: {} for name in HARMLESS} | {
     "partition3": {"vms": ["*"]},
     "lose_master": {"vms": ["*"]},

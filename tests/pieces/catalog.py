@@ -186,7 +186,8 @@ FURTHER = (
                domain=REST, networks_pools=REST, metrics=REST, adopt=REST)
           | whole("race_of_nodes") | live(fencing=REST, writers=REST), _BREADTH),
     Piece("acceptance", "the acceptance test with broken fencing, and after the repair",
-          live(acceptance=REST), Site(pillars.lived_in(vm_backups={"directory": "/srv/fast"}))),
+          live(acceptance=REST),
+          Site(pillars.lived_in(vm_backups={"directory": "/srv/fast"}), kernel="compiled")),
     Piece("drills-hosts", "drills that cost a host",
           live(drills=["[partition3_fencing]", "[freeze]", "[power_off]", "[crash_dc]"]), _BREADTH),
     Piece("drills-others", "all other drills, their refusals, and each fault by itself",

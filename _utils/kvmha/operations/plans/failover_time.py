@@ -14,6 +14,7 @@ from kvmha.core.values import SECOND, ZERO, whole_seconds
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.fencing import RESERVATION, SBD, FencingDevice
+from kvmha.stack.corosync.desired_network_wait import short_consensus
 from kvmha.stack.fencing import desired_fast_failover, validate_fast_failover
 from kvmha.stack.pacemaker.cib import watchdog_wait
 from kvmha.stack.resources.fencing import delays_of
@@ -21,8 +22,7 @@ from kvmha.stack.resources.fencing_order import boards, levels_of
 
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3 * SECOND, 4 * SECOND
-# The consensus timeout for a dead host in a fast failover, and the time to reserve the LUNs.
-_FAST_CONSENSUS, _RESERVING = SECOND, SECOND
+_RESERVING = SECOND  # the LUNs, in a fast failover
 _PRICE = "a host that freezes wholly for four seconds is fenced"
 _KEYS = {  # the settings that affect the failover time, by kind of address
     "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
@@ -95,7 +95,8 @@ def expected(spec: ClusterSpec) -> FailoverTime | None:
     """Return the failover time of ``spec``; None if the pillar has no fence device."""
     times = filter(None, (_of_node(spec, node.name) for node in spec.nodes))
     slowest = max(times, key=lambda time: (time.needs_power, time.seconds), default=None)
-    return _fast(slowest) if slowest and desired_fast_failover.is_expected(spec) else slowest
+    is_fast = desired_fast_failover.is_expected(spec)
+    return _fast(spec, slowest) if slowest and is_fast else slowest
 
 
 def offer(spec: ClusterSpec) -> str:
@@ -106,8 +107,9 @@ def offer(spec: ClusterSpec) -> str:
     return f"about {time.seconds} s after a power loss, but {_PRICE}" if time else ""
 
 
-def _fast(by_sbd: FailoverTime) -> FailoverTime:
-    detection = whole_seconds(timeouts.FAST_TOKEN + _FAST_CONSENSUS)
+def _fast(spec: ClusterSpec, by_sbd: FailoverTime) -> FailoverTime:
+    times = timeouts.derive(spec)
+    detection = whole_seconds(times.token + short_consensus(times))
     fencing = whole_seconds(_RESERVING)
     return FailoverTime(
         seconds=detection + fencing + by_sbd.start,

@@ -2447,7 +2447,7 @@ read_status() {
             *'<resource '*)
                 vm=''
                 xml_value "$line" resource_agent agent
-                if [[ $agent == stonith:* && $agent != *sbd ]]; then has_other_fencing=1; fi
+                if [[ $agent == stonith:* && $agent != *sbd && $agent != *:fence_kvmha ]]; then has_other_fencing=1; fi
                 ;;
             *'<node'*" name=\"$here\" id="*) if [[ $vm ]]; then needs[$vm]=' '; fi ;;
         esac
