@@ -10,6 +10,8 @@ Hosts are alike, so the first to fall silent is the last one, and host 0 fences 
 
 * A host is reset within ``msgwait`` of SBD's message, and no write outlasts that, or a boot.
 * A host that has booted has its keys before it joins the cluster.
+
+A host fences without quorum too, which stands for the second fencer of a larger cluster.
 """
 
 from __future__ import annotations
@@ -121,7 +123,8 @@ def fencing_steps(me, broken):
     steps = [
         *(reports + keys if "the keys are read before the reports" in broken else keys + reports),
         *((step, lun) for lun in order for step in ("renew", "reserve", "look", "preempt")),
-        *(("message", 0), ("second reports", 0), *(("verify", lun) for lun in LUNS), ("answer", 0)),
+        *(("message", 0), ("second reports", 0), *(("verify", lun) for lun in LUNS)),
+        *(("last reports", 0), ("answer", 0)),
     ]
     return tuple(step for step in steps if f"step: {step[0]}" not in broken)
 
@@ -434,7 +437,7 @@ RULES = [
     ("the preemption aborts", 2, (POWER, DELAY), LANDS),
     ("the first LUN goes first", 2, (SILENCE, SILENCE), BOTH_LOSE),
     ("step: message", 2, (SILENCE,), LANDS),
-    ("step: second reports", 2, (SILENCE, PATH), LANDS),
+    ("step: second reports", 3, (SILENCE,), LANDS),
     ("step: verify", 3, (SILENCE,), LANDS),
     ("a late fencing fails", 2, (SILENCE, STALL), LANDS),
     ("a reservation outlasts msgwait", 2, (POWER, DELAY), LANDS),
@@ -447,10 +450,11 @@ RULES = [
     ("the threads take turns", 3, (POWER, FORGET), FAILS),
     ("the loser of a race resets itself", 2, (SILENCE, SILENCE), BOTH_LOSE),
     ("only a member releases", 3, (SILENCE,), LANDS),
+    pytest.param("step: last reports", 3, (SILENCE, SILENCE), LANDS, marks=pytest.mark.slow),
 ]
 
 
-@pytest.mark.parametrize(("rule", "count", "kinds", "violation"), RULES, ids=[r[0] for r in RULES])
+@pytest.mark.parametrize(("rule", "count", "kinds", "violation"), RULES)
 def test_the_search_finds_a_broken_rule(rule, count, kinds, violation):
     with pytest.raises(ViolationError, match=violation) as caught:
         explore(count, [rule], kinds)
