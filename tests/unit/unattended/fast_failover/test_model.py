@@ -397,11 +397,11 @@ def successors(world, broken, kinds):
 
 
 def explore(count, broken=(), kinds=FAULTS):
-    """Return the number of states. Raises ViolationError with the shortest history."""
+    """Return the number of states. Raises ViolationError with the history that leads to it."""
     origins = {world._replace(faults=min(len(kinds), 2)): None for world in beginnings(count)}
-    broken, waiting = frozenset(broken), deque(origins)
-    while waiting:
-        world = waiting.popleft()
+    broken, untried, waiting = frozenset(broken), deque(origins), deque()
+    while waiting or untried:
+        world = (waiting or untried).popleft()
         try:
             check(world)
             for event, new in () if is_over(world) else successors(world, broken, kinds):
