@@ -134,7 +134,7 @@ def test_a_host_without_network_and_san_halts_its_guests_and_its_late_write_fail
         cut_off_wholly(story, host)
         until_fenced(story, host, died)
         assert set(node.run(QEMU_STATE).stdout.split()) <= {"T", "D"}
-        halted = fast.logged(story, [host], died, "halted the guests")
+        halted = fast.logged(story, [host], died, "halting the guests")
         peer.run(f"echo later | dd of={probe} bs=4k conv=sync,notrunc oflag=direct")
         story.lab.heal()
         cut_off(story, host)

@@ -156,6 +156,8 @@ ENTRIES = (
           _WAIT, "the status, drills", "the next change", "the status warns"),
     Entry("file", "registered-luns", "LUNs that have had this host's key",
           _WAIT, _WAIT, _BOOT, "**not safe**: a fenced host could register again"),
+    Entry("file", "was-ready", "the others may count this host as dead",
+          _WAIT, _WAIT, _BOOT, "a restarted service halts no guest until it is ready"),
     Entry("file", "admitted-disks", "SCSI disks that multipath may use",
           _WAIT, "udev", "the next change", "the service writes it with the next new disk"),
     Entry("file", "dead-hosts", "members that are silent on the network and on the SBD disks",

@@ -37,6 +37,7 @@ class FastFailover:
         self._guests = Guests()
         self._members: Sequence[int] = ()
         self._dead: Mapping[int, float] = {}  # by node ID: the last sign of life
+        self.is_cut_off = False  # from peers and SBD disks, so the others may count it as dead
         requests.announce_dead(())
         _start(self._keep_ready)
         _start(lambda: requests.serve(self._fence))
@@ -58,10 +59,13 @@ class FastFailover:
             self._exchange.publish(self._settings.node_id, own, sbd.slots)
         elif not sbd.is_running:
             self._exchange.stop()
-        views = self._exchange.most_disks(time.monotonic() - deaths.SILENCE)
+        self._readiness.expire()
+        views = self._exchange.most_disks(oldest := time.monotonic() - deaths.SILENCE)
         self._members, self._readiness.is_in_cluster = members, sbd.is_running
         self._readiness.is_calm = bool(views) and not silent and deaths.living(views) >= {*members}
-        self._guard_guests(is_cut_off=not own.hears_majority and not views)
+        is_connected = own.hears_majority or self._exchange.works(oldest)
+        self.is_cut_off = self._readiness.was_ready and not is_connected
+        self._guard_guests()
         dead = {
             node: last
             for node, last in self._dead.items()
@@ -74,8 +78,9 @@ class FastFailover:
         self._note(dead)
         if not silent or not views or silent.keys() - dead.keys():
             return ZERO
-        unready = deaths.unready(views, self._exchange.readiness, members, dead)
-        return ZERO if unready else self._settings.consensus * SECOND
+        readiness = self._exchange.readiness
+        is_ready = readiness and not deaths.unready(views, readiness, members, dead)
+        return self._settings.consensus * SECOND if is_ready else ZERO
 
     def _note(self, dead: Mapping[int, float]) -> None:
         before, self._dead = self._dead, dead
@@ -84,9 +89,9 @@ class FastFailover:
             requests.announce_dead(names)
             log.info("hosts that count as dead: %s", ", ".join(names) or "none")
 
-    def _guard_guests(self, *, is_cut_off: bool) -> None:
+    def _guard_guests(self) -> None:
         """A host that was fenced does not outlast the time of a verdict and SBD's ``msgwait``."""
-        if is_cut_off and self._exchange.was_ready:
+        if self.is_cut_off:
             self._guests.halt()
         elif (halted_at := self._guests.halted_at) is not None:
             has_outlived = time.monotonic() - halted_at > _VERDICT + self._readiness.hold
@@ -104,7 +109,8 @@ class FastFailover:
         if self._settings.node_ids.get(host) not in dead:
             raise KvmhaError("it does not count as dead")
         fencing = Fencing(self._settings, self._exchange, luns, self._members, dead, host, deadline)
-        fencing.run("off" if action == "off" else "reset")
+        with self._readiness.fencing():
+            fencing.run("off" if action == "off" else "reset")
 
 
 def _start(work: Callable[[], None]) -> None:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Sequence
+import zlib
+from collections.abc import Collection, Iterable, Sequence
 
 from kvmha.unattended.network_wait.reports import View
 
@@ -11,6 +12,11 @@ from kvmha.unattended.network_wait.reports import View
 SILENCE = 2.0  # on the network and on the disks; corosync may lose its token after 3.25 s
 _TOGETHER = 1.0  # between the end of pings and reports, since the fault of either one is no death
 _RECENT = 60.0  # for which a host that is not ready may still register or release
+
+
+def readiness_for(wwids: Iterable[str]) -> int:
+    """Return what a host reports when it has its key on all paths of these LUNs; never 0."""
+    return zlib.crc32(" ".join(wwids).encode()) | 1
 
 
 def last_sign(views: Sequence[View], node: int) -> float:
@@ -46,12 +52,12 @@ def unready(
 ) -> set[int]:
     """Return the hosts that forbid a reservation. A ``dead`` host counts with its last report.
 
-    ``readiness`` is this host's. A host with another one writes to other LUNs.
+    A host with another ``readiness`` is not ready, or writes to other LUNs.
     """
     mute = set(members) - set(dead) - living(views)
     return mute | {
         node
         for node in {*members, *dead, *living(views, _RECENT)}
         for view in views
-        if node not in view.sectors or not readiness or view.sectors[node].readiness != readiness
+        if node not in view.sectors or view.sectors[node].readiness != readiness
     }

@@ -43,6 +43,7 @@ class Fencing:
             _write_message(view.disk, self.host, message, self._names([self.settings.node_id]))
         self._require_agreement()
         self._on_luns(self._verify, self.luns)
+        self._require_agreement()
         self._require_time()
 
     @property
@@ -55,7 +56,8 @@ class Fencing:
         if deaths.last_sign(views, self._victim) > self.dead[self._victim]:
             raise KvmhaError("it reports on the SBD disks again")
         members = {self.settings.node_id, *self.members}
-        if unready := deaths.unready(views, self.exchange.readiness, members, self.dead):
+        readiness = deaths.readiness_for(lun.wwid for lun in self.luns)
+        if unready := deaths.unready(views, readiness, members, self.dead):
             raise KvmhaError(f"not ready for a reservation: {self._names(unready)}")
         return views
 
@@ -69,6 +71,7 @@ class Fencing:
         """A repeated fencing finds no key to preempt, but the renewal postpones the release."""
         path, key = lun.running()[0].device, self.settings.own_key
         reservations.renew(path, key)
+        self._require_time()  # later, the other hosts may no longer be ready
         reservations.reserve(path, key)
         keys = reservations.read(path).keys
         if (other := self.settings.key(self._victim)) in keys:

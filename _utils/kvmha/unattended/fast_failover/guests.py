@@ -28,8 +28,8 @@ class Guests:
         """Stop all QEMUs. Each call restarts ``halted_at``."""
         if self.halted_at is None:
             files.write(_HALTED, "")
-            _signal(signal.SIGSTOP)
-            log.warning("halted the guests: this host has lost its peers and the SBD disks")
+            log.warning("halting the guests: this host has lost its peers and the SBD disks")
+        _signal(signal.SIGSTOP)
         self.halted_at = time.monotonic()
 
     def resume(self) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import math
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -43,6 +44,7 @@ class Keys:
         self._settings, self._hold, self._withdraw = settings, hold, withdraw
         self._key = settings.own_key
         self._since_boot = set((files.read(_REGISTERED) or "").splitlines())
+        self.had_key_at = -math.inf  # on any LUN
         self._entries: dict[str, _Entry] = {}
         self.reserved: dict[str, tuple[int, float]] = {}  # by WWID: the generation, and since when
 
@@ -51,15 +53,18 @@ class Keys:
         entry = self._entries.get(lun.wwid)
         return [path for path in lun.paths if not entry or path not in entry.paths]
 
-    def keep(self, lun: Lun) -> None:
-        """Read the LUN, and mend what is wrong. Raises ShutOut, or KvmhaError if it cannot."""
+    def keep(self, lun: Lun, *, is_in_cluster: bool = True) -> None:
+        """Read the LUN, and mend what is wrong. Raises ShutOut, or KvmhaError if it cannot.
+
+        A host outside the cluster writes no reports, so it releases nothing.
+        """
         found = self._read(lun)
         if self.lacking(lun):
             if lun.wwid in self._since_boot:
                 self._withdraw()
                 found = self._read(lun)
             self._register(lun, found)
-        elif self._has_served(lun):
+        elif is_in_cluster and self._has_served(lun):
             self._withdraw()
             self._read(lun)
             if self._has_served(lun):
@@ -68,8 +73,10 @@ class Keys:
                 log.info("released %s: SBD's reset is certain by now", lun.name)
 
     def _read(self, lun: Lun) -> Registry:
-        found = reservations.read(lun.running()[0].device)
+        began, found = time.monotonic(), reservations.read(lun.running()[0].device)
         count, entry = found.keys.count(self._key), self._entries.get(lun.wwid)
+        if count:
+            self.had_key_at = began
         if entry and count < entry.keys:
             del self._entries[lun.wwid]
         if not self._settings.owns(found.keys) or found.reservation not in (0, ALL_REGISTRANTS):
@@ -100,8 +107,9 @@ class Keys:
             log.info("registered %s of %s", path.device, lun.name)
         down = set(lacking) - set(new)
         count = reservations.read(first).keys.count(self._key)
-        if not count:
-            raise KvmhaError(f"{lun.name} does not keep the key of this host")
+        if count < len(lun.paths) - len(down):
+            self._entries.pop(lun.wwid, None)
+            raise KvmhaError(f"{lun.name} does not list a key for each path of this host")
         self._entries[lun.wwid] = _Entry(frozenset(lun.paths) - down, count)
         if lun.wwid not in self._since_boot:
             self._since_boot.add(lun.wwid)

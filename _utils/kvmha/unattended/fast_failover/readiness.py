@@ -5,26 +5,31 @@ from __future__ import annotations
 import itertools
 import logging
 import math
+import threading
 import time
-import zlib
-from collections.abc import Iterable, Mapping
-from contextlib import suppress
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from kvmha.core import files
 from kvmha.core.errors import KvmhaError
+from kvmha.stack.agents.state import RUN
 from kvmha.stack.corosync import network_marks
 from kvmha.stack.corosync.network_marks import PREPARING, READY, UNAVAILABLE
 from kvmha.stack.disks import luns
 from kvmha.stack.disks.luns import Lun, ScsiPath
 from kvmha.stack.services.fast_failover_settings import Settings
-from kvmha.unattended.fast_failover import new_paths
+from kvmha.unattended.fast_failover import deaths, new_paths
 from kvmha.unattended.fast_failover.keys import Keys, ShutOut
 from kvmha.unattended.fast_failover.proof import Postponed, Proofs
 from kvmha.unattended.fast_failover.requests import FENCING_SECONDS
 from kvmha.unattended.network_wait.reports import Exchange
 
 log = logging.getLogger(__name__)
+
+_WAS_READY = Path(RUN, "was-ready")
+_HANG = 5.0  # seconds without a finished round, after which this host is not ready
+_TURN = 2.0  # seconds for which a fencing waits for the round
 
 
 class Readiness:
@@ -39,7 +44,9 @@ class Readiness:
         self._settings, self._exchange = settings, exchange
         self.hold = settings.msgwait + FENCING_SECONDS
         self._keys, self._proofs = Keys(settings, self.hold, self._withdraw), Proofs(settings)
-        self._turns = itertools.count()
+        self._turns, self._lock = itertools.count(), threading.RLock()
+        self._finished = time.monotonic()
+        self.was_ready = _WAS_READY.exists()  # since the boot
         self._folders: frozenset[Path] = frozenset()
         self._errors: dict[str, str] = {}  # by WWID
         self._state = ("", "")
@@ -63,21 +70,46 @@ class Readiness:
             self._exchange.readiness = 0
             self._enter(PREPARING if isinstance(error, Postponed) else UNAVAILABLE, error.message)
         else:
-            wwids = " ".join(lun.wwid for lun in self.luns)
-            self._exchange.readiness = zlib.crc32(wwids.encode()) | 1
-            self._enter(READY, "")
+            if not self.was_ready:
+                files.write(_WAS_READY, "")
+                self.was_ready = True
             new_paths.hold_back()
+            self._exchange.readiness = deaths.readiness_for(lun.wwid for lun in self.luns)
+            self._enter(READY, "")
+        self._finished = time.monotonic()
+
+    def expire(self) -> None:
+        """Withdraw while a round hangs on a path, since it would miss a new one."""
+        if time.monotonic() - self._finished > _HANG:
+            self._exchange.readiness = 0
+
+    @contextmanager
+    def fencing(self) -> Iterator[None]:
+        """Change no key during the block. If it fails because this host has lost a race, reset.
+
+        Otherwise Pacemaker would go on to SBD, and reset the winner.
+        """
+        if not self._lock.acquire(timeout=_TURN):
+            raise KvmhaError("a LUN does not respond")
+        try:
+            yield
+        except KvmhaError:
+            for lun in self.luns[:1]:
+                self._keep(lun)
+            raise
+        finally:
+            self._lock.release()
 
     def _prepare(self) -> None:
         if (folders := luns.disk_folders()) != self._folders or self._unresolved:
             self._resolve(luns.by_wwid(folders))
             self._folders = folders
-        self._keep_keys()
-        lacking = {path.folder for lun in self.luns for path in self._keys.lacking(lun)}
-        new_paths.admit(folders - lacking)
         for lun in self._sbd_luns:
             with suppress(KvmhaError):  # then it has no reservation either
                 self._proofs.clear_abandoned(lun)
+        self._keep_keys()
+        lacking = {path.folder for lun in self.luns for path in self._keys.lacking(lun)}
+        new_paths.admit(folders - lacking)
         errors = (self._errors.get(lun.wwid) for lun in self.luns)
         if cause := self._unresolved or next(filter(None, errors), ""):
             raise KvmhaError(cause)
@@ -94,19 +126,21 @@ class Readiness:
         self.luns = found
 
     def _keep_keys(self) -> None:
-        has_doubt, began, turn = self.doubt, time.monotonic(), next(self._turns)
+        has_doubt, asked, turn = self.doubt, time.monotonic(), next(self._turns)
         if has_doubt:
-            self._exchange.now()  # after this report, no fencing that has yet to preempt succeeds
+            self._exchange.now()  # after this report, no fencing that is unfinished succeeds
+        reported = time.monotonic()
         for number, lun in enumerate(self.luns):
             is_due = has_doubt or self.has_reservation or number == turn % len(self.luns)
             if is_due or lun.wwid in self._errors or self._keys.lacking(lun):
                 self._keep(lun)
-        if has_doubt and not self._errors and not self._unresolved:
-            self.unfenced_at = began
+        if has_doubt and self._keys.had_key_at >= reported:
+            self.unfenced_at = asked
 
     def _keep(self, lun: Lun) -> None:
         try:
-            self._keys.keep(lun)
+            with self._lock:
+                self._keys.keep(lun, is_in_cluster=self.is_in_cluster)
         except KvmhaError as error:
             if isinstance(error, ShutOut) and self.is_in_cluster:
                 _reset(error.message)

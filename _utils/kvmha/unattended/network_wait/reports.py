@@ -91,19 +91,23 @@ class Exchange:
         self._own = None
 
     def reports(self, silent_since: Mapping[int, float]) -> dict[int, Report] | None:
-        """Return the live hosts' reports by node ID; None if too few disks work for sbd.
+        """Return the live hosts' reports by node ID; None if too few disks work.
 
-        sbd needs one of two disks, or two of three. A silent host must have written since then.
+        A silent host must have written since it fell silent.
         """
         oldest = time.monotonic() - _VALID
-        if 2 * len(views := self._since(oldest)) < self._disk_count:
+        if not self.works(oldest):
             return None
-        sectors = (item for view in views for item in view.sectors.items())
+        sectors = (item for view in self._since(oldest) for item in view.sectors.items())
         return {
             node: sector.report
             for node, sector in sorted(sectors, key=lambda item: item[1].before)
             if sector.before > oldest and sector.after > silent_since.get(node, -math.inf)
         }
+
+    def works(self, since: float) -> bool:
+        """Return True if enough disks for sbd have worked: one of two, or two of three."""
+        return 2 * len(self._since(since)) >= self._disk_count
 
     def most_disks(self, since: float) -> list[View]:
         """Return the exchanges that began after ``since``; none unless most disks have one."""
@@ -118,13 +122,6 @@ class Exchange:
             if views := self._progress.wait_for(lambda: self.most_disks(asked), _VALID):
                 return views
         raise KvmhaError("the SBD disks do not respond")
-
-    @property
-    def was_ready(self) -> bool:
-        """Whether the report that this host last wrote to a disk says that it is ready."""
-        node = self._own[0] if self._own else 0
-        sectors = (view.sectors.get(node) for view in self._since(-math.inf))
-        return any(sector and sector.readiness for sector in sectors)
 
     def _since(self, oldest: float) -> list[View]:
         return [view for view in self._views.copy().values() if view.time > oldest]

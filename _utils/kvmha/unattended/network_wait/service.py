@@ -9,6 +9,7 @@ file with its settings. The journal has each change between these states:
 * ``declining``: corosync drops the silent member after the normal timeouts.
 * ``waiting``: the guard is armed, and the consensus timeout is long.
 * ``hurrying``: the silent members are dead, and the consensus timeout is short.
+* ``cut-off``: peers and SBD disks are lost, so the guests are halted and the guard is armed.
 * ``restoring``: the timeout is normal again. The guard stays until corosync is seen not to wait.
 
 Timeout and guard are read from corosync and sbd, so a restarted service continues.
@@ -220,12 +221,14 @@ class Service:
         if not self._ring:
             self.is_armed = self.is_armed and self._sbd.is_running
             self._enter("off", "corosync does not respond")
+        elif self._fast and self._fast.is_cut_off:  # after a freeze, its quorum would last too long
+            self._arm()
+            self._enter("cut-off", reason)
         elif self._hurry:
             ring.set_timeout(self._runner, self._ring, self._hurry)
             self._enter("hurrying", reason)
         elif wait:
-            self.is_armed, self._since_shortened = True, Token()
-            guard.arm(self._sbd)
+            self._arm()
             ring.set_timeout(self._runner, self._ring, wait)
             self._enter("waiting", f"up to {wait // SECOND} s: {reason}")
             network_marks.record_wait(wait // SECOND)
@@ -237,6 +240,10 @@ class Service:
             self._enter("asking", f"no response from {', '.join(it.name for it in self._silent)}")
         else:
             self._enter("declining", reason)
+
+    def _arm(self) -> None:
+        self.is_armed, self._since_shortened = True, Token()
+        guard.arm(self._sbd)
 
     def _restore(self, current: Ring) -> bool:
         """Return True once all is normal. A wait that has begun keeps its length, and its guard."""

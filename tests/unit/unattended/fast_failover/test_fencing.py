@@ -30,7 +30,7 @@ class Cluster:
         self.hosts = {node: Exchange(1) for node in NODE_IDS.values()}
         for node in self.hosts:
             reservations.register(f"/dev/data.{node}", settings().key(node))
-            self.hosts[node].readiness = 7
+            self.hosts[node].readiness = deaths.readiness_for(["data"])
             self.report(node)
         eventually(lambda: "" if len(deaths.living(self.views())) == 3 else "mute", timeout=60)
         self.hosts[3].stop()
@@ -43,8 +43,14 @@ class Cluster:
     def views(self):
         return self.hosts[1].now()
 
-    def fence(self):
-        arguments = [self.lun], [2], self.dead, "host3", time.monotonic() + 60
+    def fence(self, luns=None):
+        arguments = (
+            [self.lun] if luns is None else luns,
+            [2],
+            self.dead,
+            "host3",
+            time.monotonic() + 60,
+        )
         Fencing(settings(), self.hosts[1], *arguments).run("reset")
 
     def messages(self):
@@ -77,6 +83,11 @@ def test_nothing_is_reserved_while_a_survivor_lacks_its_key_or_is_not_ready(clus
     with pytest.raises(KvmhaError, match="not ready for a reservation: host2"):
         cluster.fence()
     assert not cluster.unit.reservation and "reset" not in cluster.messages()
+
+
+def test_it_fails_without_one_of_the_luns(cluster):
+    with pytest.raises(KvmhaError, match="not ready"):
+        cluster.fence(luns=[])
 
 
 @pytest.mark.parametrize("event", ["thaw", "array forgets"])

@@ -446,7 +446,6 @@ RULES = [
     ("a read after the report", 2, (SILENCE, PATH), LANDS),
     ("a host without key resets", 2, (SILENCE,), LANDS),
     ("a new path waits for its key", 2, (POWER, PATH), FAILS),
-    # The model keeps these rules, and the service does not yet.
     ("the threads take turns", 3, (POWER, FORGET), FAILS),
     ("the loser of a race resets itself", 2, (SILENCE, SILENCE), BOTH_LOSE),
     ("only a member releases", 3, (SILENCE,), LANDS),

@@ -6,7 +6,7 @@ begin, twice in all, and each fault may end. ``test_model.py`` has the steps of 
 takes no time, and SBD's ``msgwait`` runs in any case, since each step may fail.
 
 Without its disks, sbd feeds the watchdog while the host reports a majority. The model assumes that
-it does not after a freeze. The long wait for a lost network has a model of its own.
+it does not after a freeze, which the service's guard sees to. The long wait for a lost network has a model of its own.
 """
 
 from __future__ import annotations
@@ -260,7 +260,6 @@ RULES = [
     ("a host that is cut off halts its guests", 3, 3, ["network and SAN"], GUESTS_RUN),
     ("the short timeout leaves time for the watchdog", 3, 5, ["network and SAN"], NOT_RESET),
     ("sbd needs its disks after a freeze", 3, 3, ["network and SAN", "freeze"], NOT_RESET),
-    # The model keeps this rule, and the service does not yet.
     ("a restarted service halts too", 2, 3, ["network and SAN", "killed service"], GUESTS_RUN),
 ]
 
