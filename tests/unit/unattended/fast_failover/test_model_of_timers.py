@@ -6,7 +6,8 @@ begin, twice in all, and each fault may end. ``test_model.py`` has the steps of 
 takes no time, and SBD's ``msgwait`` runs in any case, since each step may fail.
 
 Without its disks, sbd feeds the watchdog while the host reports a majority. The model assumes that
-it does not after a freeze, which the service's guard sees to. The long wait for a lost network has a model of its own.
+it does not after a freeze, which the service's guard sees to. The long wait for a lost network has
+a model of its own.
 """
 
 from __future__ import annotations
