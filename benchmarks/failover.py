@@ -24,6 +24,7 @@ _MOMENTS = {
     "new_membership": "new membership",
     "fenced": "fenced",
     "start_issued": "start issued",
+    "journal_replayed": "OCFS2's journal replayed, which the start waits for",
 }
 
 

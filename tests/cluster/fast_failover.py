@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import time
 from dataclasses import dataclass
 
@@ -19,6 +20,7 @@ class Phases:
     new_membership: float
     fenced: float
     start_issued: float
+    journal_replayed: float
     by_reservation: bool
 
 
@@ -51,20 +53,21 @@ def others(story: Story, host: str) -> list[str]:
 
 def logged(story: Story, hosts: list[str], since: float, pattern: str) -> float | None:
     """Return how long after ``since`` one of ``hosts`` first logged ``pattern``."""
-    command = f"journalctl -b --output=short-unix --since=@{int(since)}"
-    lines = [it for host in hosts for it in story.lab.node(host).run(command).stdout.splitlines()]
-    times = [float(line.split()[0]) - since for line in lines if re.search(pattern, line)]
+    search = f"journalctl -b -o short-unix --since=@{int(since)} | grep -E {shlex.quote(pattern)}"
+    texts = (story.lab.node(host).run(search, check=False).stdout for host in hosts)
+    times = [float(line.split()[0]) - since for text in texts for line in text.splitlines()]
     return round(min(later), 2) if (later := [it for it in times if it > 0]) else None
 
 
 def phases(story: Story, host: str, vm: str, died: float) -> Phases:
-    """Wait until Pacemaker has issued the start of ``vm``, whose ``host`` ended at ``died``."""
+    """Wait until Pacemaker has issued the start of ``vm``, which is on OCFS2."""
     survivors, start = others(story, host), f"local execution of start operation for vm-{vm} "
     # Quietly at first: the questions would take the cores from the hosts.
     time.sleep(max(died + 15 - time.time(), 0))
-    story.until(lambda: logged(story, survivors, died, start) is not None)
+    last = (start, "ocfs2: End replay journal")
+    story.until(lambda: all(logged(story, survivors, died, it) for it in last))
     patterns = ("A processor failed", f"{host}.* state is now lost", f"targeting {host} .*: OK")
-    times = [logged(story, survivors, died, pattern) for pattern in (*patterns, start)]
+    times = [logged(story, survivors, died, pattern) for pattern in (*patterns, *last)]
     found = [it for it in times if it is not None]
     assert len(found) == len(times), times
     by_reservation = logged(story, survivors, died, f"the array has shut {host} out") is not None

@@ -96,10 +96,12 @@ def _sbd_device(spec: ClusterSpec, agent: str) -> Resource:
     has failed on all nodes (``cib_device_update`` in Pacemaker's fencer).
     """
     disks = {"devices": ",".join(spec.fencing.disks)} if agent == "fence_sbd" else {}
+    # Pacemaker lets each device make its list before it tries the first level.
+    unasked = {"pcmk_host_check": "none"} if spec.fencing.fast_failover else {}
     return Resource(
         id=SBD_ID,
         agent=f"stonith:{agent}",
-        params=values({**disks, **_sbd_delay(spec), **_BY_LIST}),
+        params=values({**disks, **_sbd_delay(spec), **_BY_LIST, **unasked}),
         meta=values(_RECOVERY),
         ops=(
             op("start", "60s"),

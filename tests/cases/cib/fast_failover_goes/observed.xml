@@ -12,7 +12,7 @@
       <primitive id="fencing-sbd" class="stonith" type="external/sbd">
         <instance_attributes id="fencing-sbd-instance_attributes">
           <nvpair id="fencing-sbd-instance_attributes-pcmk_monitor_action" name="pcmk_monitor_action" value="list"/>
-          <nvpair id="fencing-sbd-instance_attributes-pcmk_host_check" name="pcmk_host_check" value="dynamic-list"/>
+          <nvpair id="fencing-sbd-instance_attributes-pcmk_host_check" name="pcmk_host_check" value="none"/>
         </instance_attributes>
         <meta_attributes id="fencing-sbd-meta_attributes">
           <nvpair id="fencing-sbd-meta_attributes-migration-threshold" name="migration-threshold" value="1"/>
