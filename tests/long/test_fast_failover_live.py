@@ -30,6 +30,7 @@ NO_RESTART = (
     f"mkdir -p {DROP_IN}; printf '[Service]\\nRestart=no\\n' > {DROP_IN}/no.conf;"
     " systemctl daemon-reload"
 )
+CONFLICT = "dmesg | grep ':[1-9]: reservation conflict'"  # LUN 0 has those of the proof
 QEMU_STATE = "ps -o state= -C qemu-system-x86"
 
 
@@ -105,7 +106,7 @@ def test_a_power_loss_and_a_new_path_under_the_reservation(story):
     fast.until_ready(story)
     assert story.guest(VM).status().disk_errors == 0
     for name in spare:
-        assert "reservation conflict" not in story.lab.node(name).run("dmesg").stdout
+        assert not story.succeeds(name, CONFLICT)
 
 
 @pytest.mark.disrupts(hosts=1)
