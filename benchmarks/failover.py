@@ -24,6 +24,7 @@ _MOMENTS = {
     "new_membership": "new membership",
     "fenced": "fenced",
     "start_issued": "start issued",
+    "agent_called": "the VM's agent called",
     "journal_replayed": "OCFS2's journal replayed, which the start waits for",
 }
 

@@ -20,6 +20,7 @@ class Phases:
     new_membership: float
     fenced: float
     start_issued: float
+    agent_called: float
     journal_replayed: float
     by_reservation: bool
 
@@ -61,10 +62,10 @@ def logged(story: Story, hosts: list[str], since: float, pattern: str) -> float 
 
 def phases(story: Story, host: str, vm: str, died: float) -> Phases:
     """Wait until Pacemaker has issued the start of ``vm``, which is on OCFS2."""
-    survivors, start = others(story, host), f"local execution of start operation for vm-{vm} "
+    survivors, issued = others(story, host), f"Initiating start operation vm-{vm}_start_0"
     # Quietly at first: the questions would take the cores from the hosts.
     time.sleep(max(died + 15 - time.time(), 0))
-    last = (start, "ocfs2: End replay journal")
+    last = (issued, f"execution of start operation for vm-{vm} ", "ocfs2: End replay journal")
     story.until(lambda: all(logged(story, survivors, died, it) for it in last))
     patterns = ("A processor failed", f"{host}.* state is now lost", f"targeting {host} .*: OK")
     times = [logged(story, survivors, died, pattern) for pattern in (*patterns, *last)]
