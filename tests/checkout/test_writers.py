@@ -30,7 +30,7 @@ EXCEPTIONS = {
     "_utils/kvmha/stack/disks/disk_io.py": {
         "os.open(path, flags | os.O_CLOEXEC)": "a block device, which ``require`` has seen",
     },
-    "_utils/kvmha/unattended/fast_failover/requests.py": {
+    "_utils/kvmha/unattended/network_wait/fast_failover/requests.py": {
         "os.open(_REQUESTS, os.O_RDWR)": "a pipe in root's folder",
         "os.open(f'{RUN}/fence-answer.{int(agent)}', os.O_WRONLY | os.O_NONBLOCK)": "another one",
     },

@@ -16,13 +16,13 @@ from tests.cluster.story import Story
 class Phases:
     """Seconds from the death of a host, by the journals of the others."""
 
+    by_reservation: bool
     token_lost: float
     new_membership: float
     fenced: float
     start_issued: float
     agent_called: float
     journal_replayed: float
-    by_reservation: bool
 
 
 def states(story: Story) -> dict[str, str]:
@@ -72,7 +72,7 @@ def phases(story: Story, host: str, vm: str, died: float) -> Phases:
     found = [it for it in times if it is not None]
     assert len(found) == len(times), times
     by_reservation = logged(story, survivors, died, f"the array has shut {host} out") is not None
-    return Phases(*found, by_reservation=by_reservation)  # type: ignore[misc]
+    return Phases(by_reservation, *found)
 
 
 def print_journals(story: Story, hosts: list[str], since: float) -> None:

@@ -36,7 +36,7 @@ QEMU_STATE = "ps -o state= -C qemu-system-x86"
 
 @contextmanager
 def host_of_the_guest(story):
-    """Yield the host that the block has fenced; the guest must go on elsewhere with all it wrote."""
+    """Yield the host that the block fences; the guest must go on elsewhere with all it wrote."""
     fast.until_ready(story)
     guest, host, before, began = story.guest(VM), story.host_of(VM), boots(story), time.time()
     last = guest.wait()

@@ -20,7 +20,7 @@ import pytest
 
 from kvmha.core.values import SECOND, ZERO
 from kvmha.stack.corosync.desired_network_wait import short_consensus
-from kvmha.unattended.fast_failover import deaths
+from kvmha.unattended.network_wait.fast_failover import deaths
 from kvmha.unattended.network_wait.decision import Report
 from kvmha.unattended.network_wait.reports import Sector, View
 

@@ -23,7 +23,7 @@ def settings(node_id=1):
 
 @dataclass
 class Unit:
-    """``quirk``: ``no APTPL`` as with tgt; ``lax`` accepts any write; ``strict`` only one path's."""
+    """``quirk``: ``no APTPL`` as with tgt; ``lax`` takes any write, ``strict`` one path's."""
 
     keys: dict[str, int] = field(default_factory=dict)
     reservation: int = 0

@@ -19,10 +19,10 @@ from kvmha.stack.corosync.network_marks import PREPARING, READY, UNAVAILABLE
 from kvmha.stack.disks import luns
 from kvmha.stack.disks.luns import Lun, ScsiPath
 from kvmha.stack.services.fast_failover_settings import Settings
-from kvmha.unattended.fast_failover import deaths, new_paths
-from kvmha.unattended.fast_failover.keys import Keys, ShutOut
-from kvmha.unattended.fast_failover.proof import Postponed, Proofs
-from kvmha.unattended.fast_failover.requests import FENCING_SECONDS
+from kvmha.unattended.network_wait.fast_failover import deaths, new_paths
+from kvmha.unattended.network_wait.fast_failover.keys import Keys, ShutOut
+from kvmha.unattended.network_wait.fast_failover.proof import Postponed, Proofs
+from kvmha.unattended.network_wait.fast_failover.requests import FENCING_SECONDS
 from kvmha.unattended.network_wait.reports import Exchange
 
 log = logging.getLogger(__name__)

@@ -4,8 +4,8 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.stack.disks import reservations
-from kvmha.unattended.fast_failover import keys
-from tests.unit.unattended.fast_failover.standin_array import Array, settings
+from kvmha.unattended.network_wait.fast_failover import keys
+from tests.unit.unattended.network_wait.fast_failover.standin_array import Array, settings
 
 OWN, OTHER = settings().own_key, settings().key(2)
 PEER = "/dev/data.9"

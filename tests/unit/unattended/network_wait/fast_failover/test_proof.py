@@ -6,8 +6,8 @@ import pytest
 
 from kvmha.core.errors import KvmhaError
 from kvmha.stack.disks import disk_io, reservations
-from kvmha.unattended.fast_failover import proof
-from tests.unit.unattended.fast_failover.standin_array import Array, settings
+from kvmha.unattended.network_wait.fast_failover import proof
+from tests.unit.unattended.network_wait.fast_failover.standin_array import Array, settings
 
 HEADER = struct.pack(">8sBBxxI", b"SBD_SBD_", 2, 255, 512).ljust(4096, b"\0")
 

@@ -13,7 +13,7 @@ from kvmha.stack.disks import disk_io, format_sbd, reservations
 from kvmha.stack.disks.luns import Lun
 from kvmha.stack.disks.samples import PAGE
 from kvmha.stack.services.fast_failover_settings import Settings
-from kvmha.unattended.fast_failover import deaths
+from kvmha.unattended.network_wait.fast_failover import deaths
 from kvmha.unattended.network_wait.reports import Exchange, View
 
 
