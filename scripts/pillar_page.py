@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable
 from typing import Any
 
-from kvmha.core.values import MS_PER, POWERS
+from kvmha.core.values import POWERS, TYPED_MS_PER
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rules import Rule
 from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
@@ -79,13 +79,13 @@ def heading(cls: type) -> str:
 def _units() -> str:
     """Return the units that are taken as a list: those of one length, or size, together."""
     same: dict[float, list[str]] = {}
-    for unit, length in MS_PER.items():
+    for unit, length in TYPED_MS_PER.items():
         same.setdefault(length, []).append(f"`{unit}`")
     durations = ", ".join(" or ".join(units) for units in same.values())
     sizes = ", ".join(f"`{power}`" for power in POWERS)
     return (
-        f"* durations: {durations};\n"
-        f"* sizes: `B`, {sizes}, in powers of 1024; `16G`, `16GB` and `16GiB` are equal."
+        f"* durations: {durations}; terms add up, as in `1h30m`;\n"
+        f"* sizes: `B`, {sizes}, in powers of 1024; `16G`, `16GB`, `16Gi` and `16GiB` are equal."
     )
 
 

@@ -27,6 +27,16 @@ MS_PER = {
     "hr": 3_600_000,
     "d": 86_400_000,
 }
+# With the units that people write, but Pacemaker and corosync do not read.
+TYPED_MS_PER = MS_PER | {
+    **dict.fromkeys(("second", "seconds"), MS_PER["s"]),
+    **dict.fromkeys(("minute", "minutes"), MS_PER["m"]),
+    **dict.fromkeys(("hour", "hours"), MS_PER["h"]),
+    **dict.fromkeys(("day", "days"), MS_PER["d"]),
+    **dict.fromkeys(("w", "week", "weeks"), 7 * MS_PER["d"]),
+}
+_TERM = re.compile(rf"(\d{{1,15}}(?:\.\d{{1,9}})?)\s*({'|'.join(TYPED_MS_PER)})(?![a-z])\s*")
+_TERMS = re.compile(f"(?:{_TERM.pattern})+")
 _DURATION = re.compile(rf"^(\d{{1,15}}(?:\.\d{{1,9}})?)\s*({'|'.join(MS_PER)})?$")
 # As ctime(3) writes it, the day of the week or not: Fri Nov 27 20:06:40 2026.
 _CTIME = re.compile(r"(?:\w{3} )?(\w{3}) +(\d{1,2}) (\d\d:\d\d:\d\d) (\d{4})")
@@ -35,7 +45,9 @@ MIB = 1024**2
 SECTOR = 512
 # The letters of sizes: each is 1024 times the one before.
 POWERS = "KMGTP"
-_SIZE = re.compile(rf"^(\d{{1,15}}(?:\.\d{{1,9}})?)\s*([{POWERS}]?)(iB|B)?$", re.IGNORECASE)
+_SIZE = re.compile(
+    rf"^(\d{{1,15}}(?:\.\d{{1,9}})?)\s*([{POWERS}]?)(i?B|(?<=[A-Z])i)?$", re.IGNORECASE
+)
 # Options of Pacemaker that were renamed: new names, and those that every release since 2.0 reads.
 RENAMED_OPTIONS = {
     "fencing-enabled": "stonith-enabled",
@@ -70,9 +82,14 @@ def parse_duration(text: str | int | float, *, unit: str | None = None) -> timed
 
     ``unit`` applies to a bare number. Without it, a bare number other than 0 raises NoUnit, since
     corosync reads it as milliseconds and Pacemaker as seconds. Other invalid text raises
-    ValueError.
+    ValueError. ``1w``, ``2 days`` and ``1h30m`` are valid only without ``unit``, since no program
+    reads them so.
     """
-    match = _DURATION.match(str(text).strip().lower())
+    lowered = str(text).strip().lower()
+    if unit is None and _TERMS.fullmatch(lowered):
+        terms = (float(number) * TYPED_MS_PER[name] for number, name in _TERM.findall(lowered))
+        return span(round(sum(terms)), MILLISECOND)
+    match = _DURATION.match(lowered)
     if not match:
         raise ValueError(f"{text!r} is not a duration such as 5s, 500ms or 2min")
     suffix = match.group(2) or unit

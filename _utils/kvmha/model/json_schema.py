@@ -10,7 +10,7 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.core.values import MS_PER
+from kvmha.core.values import TYPED_MS_PER
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
 from kvmha.model.schema.written import is_list, limits, summary, written
@@ -20,7 +20,9 @@ Schema = dict[str, Any]
 _EMPTY = "empty"
 _SCALAR: Schema = {"type": ["string", "number", "boolean"]}
 _OCTET = r"(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)"
-_NUMBER = r"(?=.*[1-9])\d{1,15}(\.\d{1,9})? *"  # not zero
+_NOT_ZERO = "(?=.*[1-9])"
+_NUMBER = r"\d{1,15}(\.\d{1,9})? *"
+_SIZE = _NOT_ZERO + _NUMBER + "([kKmMgGtTpP][iI]?[bB]?|[iI]?[bB])"
 
 
 def json_schema(cls: type = ClusterSpec) -> Schema:
@@ -158,8 +160,8 @@ _SHAPES: dict[str, Callable[[Meta], Schema]] = {
     "name": _pattern("[A-Za-z0-9_][A-Za-z0-9_.-]*"),
     "integer": _integer,
     "boolean": _boolean,
-    "duration": _pattern(_NUMBER + f"({_any_case(*MS_PER)})"),
-    "size": _pattern(_NUMBER + r"([kKmMgGtTpP]([iI]?[bB])?|[iI]?[bB])"),
+    "duration": _pattern(f"{_NOT_ZERO}({_NUMBER}({_any_case(*TYPED_MS_PER)}) *)+"),
+    "size": _pattern(_SIZE),
     "address": _pattern(rf"({_OCTET}(\.{_OCTET}){{3}}|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*(%.+)?)"),
     "path": _pattern(r"(?!.*/\.\.(/|$))/[^\s;]*"),
     "device": _pattern(r"(?!.*/\.\.(/|$))/[^\s;]*"),

@@ -37,6 +37,12 @@ def test_a_duration_without_unit_or_sense_is_refused(text):
         parse_duration(text)
 
 
+@check_all("text", ["1w", "1h30m", "2 days"])
+def test_a_programs_duration_has_one_number_and_a_short_unit(text):
+    with pytest.raises(ValueError, match="is not a duration"):
+        parse_duration(text, unit="s")
+
+
 def test_a_bare_number_takes_the_unit_of_its_file():
     assert parse_duration("5", unit="s") == 5 * SECOND
     assert parse_duration("5", unit="ms") == 5 * MILLISECOND

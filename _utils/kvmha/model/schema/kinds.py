@@ -20,6 +20,8 @@ MASK = "**********"
 UNQUOTED = "UNQUOTED"
 # A number with a unit whose point may separate thousands: 8.192MiB.
 THOUSANDS = re.compile(r"\s*[1-9]\d{0,2}\.\d{3}\s*([A-Za-z])")
+_COMMA = re.compile(r"\d,(\d+)")
+_MONTHS = re.compile(r"\d\s*(mo|y)", re.IGNORECASE)
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
 _NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -236,11 +238,24 @@ def _read_duration(value: Any, meta: Meta) -> timedelta:
         hint = _unit_hint(text.strip(), meta) or example(meta)
         raise Unreadable(f"{text!r} has no unit", hint, "BAD_DURATION") from None
     except ValueError:
+        _refuse_comma(value, "BAD_DURATION")
+        if isinstance(value, str) and _MONTHS.search(value):
+            message = f"{value!r} is not exact, because months and years differ in length"
+            raise Unreadable(message, "write 30d or 365d for each", "BAD_DURATION") from None
         message = f"expected a duration, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_DURATION") from None
     if not time and meta.minimum != values.ZERO:
         raise Unreadable(f"{value!r} is not a positive duration", example(meta), "OUT_OF_RANGE")
     return _within(time, meta, values.duration)
+
+
+def _refuse_comma(value: Any, code: str) -> None:
+    """Raise Unreadable for a number with a comma, which may be decimal or separate thousands."""
+    if isinstance(value, str) and (comma := _COMMA.search(value)):
+        hint = f"write {value.replace('.', '').replace(',', '.')}"
+        if len(comma[1]) == len("000"):
+            hint = f"if it separates thousands, write {value.replace(',', '')}; else use a point"
+        raise Unreadable(f"{value!r} has a comma in its number", hint, code)
 
 
 def _unit_hint(number: str, meta: Meta) -> str:
@@ -271,6 +286,7 @@ def _read_size(value: Any, meta: Meta) -> int:
     try:
         size = values.size_bytes(value)
     except ValueError:
+        _refuse_comma(value, "BAD_SIZE")
         message = f"expected a size with a unit, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_SIZE") from None
     if size <= 0:

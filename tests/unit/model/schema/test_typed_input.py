@@ -1,0 +1,58 @@
+"""Values as people type them: each has one meaning, or is refused with a hint that works."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+
+from kvmha.core.errors import InvalidInput
+from kvmha.stack.pillar import load
+from tests.unit.model.test_json_schema import mistakes
+
+
+@pytest.fixture
+def typed(example, changed):
+    """Return a function that loads a pillar with YAML text at a place, and checks the schema."""
+
+    def loaded(place, text):
+        data = changed(example("three_node"), {"vm_backups": {"directory": "/mnt/nas"}})
+        data = changed(data, {place: yaml.safe_load(text)})
+        spec = load(data)
+        assert mistakes(data) == []
+        return spec
+
+    return loaded
+
+
+def refusal(typed, place, text):
+    with pytest.raises(InvalidInput) as caught:
+        typed(place, text)
+    return caught.value.problems[-1]
+
+
+@pytest.mark.parametrize(
+    ("place", "text", "plain"),
+    [
+        ("vm_backups.prove_every", "1w", "7d"),
+        ("vm_backups.every", "1h30m", "90min"),
+        ("vm_backups.every", "1 day 12 Hours", "36h"),
+        ("vms[0].memory", "2Gi", "2GiB"),
+    ],
+)
+def test_a_clear_spelling_is_accepted(typed, place, text, plain):
+    assert typed(place, text) == typed(place, plain)
+
+
+@pytest.mark.parametrize(
+    ("place", "text", "cause", "cure"),
+    [
+        ("vms[0].memory", "2,5GiB", "has a comma", "2.5GiB"),
+        ("vms[0].memory", "2,048MiB", "has a comma", "2048MiB"),
+        ("vm_backups.every", "1,5h", "has a comma", "1.5h"),
+        ("vm_backups.every", "1 month", "months and years", "30d"),
+    ],
+)
+def test_a_refusal_names_its_cause_and_a_cure(typed, place, text, cause, cure):
+    problem = refusal(typed, place, text)
+    assert problem.place == place and cause in problem.message and f"write {cure}" in problem.hint
+    typed(place, cure)
