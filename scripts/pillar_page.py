@@ -85,7 +85,8 @@ def _units() -> str:
     sizes = ", ".join(f"`{power}`" for power in POWERS)
     return (
         f"* durations: {durations}; terms add up, as in `1h30m`;\n"
-        f"* sizes: `B`, {sizes}, in powers of 1024; `16G`, `16GB`, `16Gi` and `16GiB` are equal."
+        f"* sizes: `B`, {sizes}, in powers of 1024; `16G`, `16GB`, `16Gi` and `16GiB` are equal;\n"
+        "* sizes per second: a size, with or without `/s`. Bits, such as `100Mb`, are refused."
     )
 
 

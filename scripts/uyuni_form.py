@@ -214,6 +214,7 @@ ELEMENTS: dict[str, Callable[[Meta, Any], Element] | None] = {
     "boolean": _boolean,
     "duration": _text(_DURATION),
     "size": _text(_SIZE),
+    "rate": _text(),
     "address": _text(),
     "path": _text(_PATH),
     "device": _text(_PATH),

@@ -162,6 +162,7 @@ _SHAPES: dict[str, Callable[[Meta], Schema]] = {
     "boolean": _boolean,
     "duration": _pattern(f"{_NOT_ZERO}({_NUMBER}({_any_case(*TYPED_MS_PER)}) *)+"),
     "size": _pattern(_SIZE),
+    "rate": _pattern(f"{_SIZE} *(/s|/sec|ps)?"),
     "address": _pattern(rf"({_OCTET}(\.{_OCTET}){{3}}|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*(%.+)?)"),
     "path": _pattern(r"(?!.*/\.\.(/|$))/[^\s;]*"),
     "device": _pattern(r"(?!.*/\.\.(/|$))/[^\s;]*"),

@@ -76,7 +76,7 @@ class VmBackups:
         minimum=0,
     )
     rate: int | None = optional_field(
-        "size", "Most data that one backup writes in a second. Default: no limit.", example="50MiB"
+        "rate", "Most data that one backup writes in a second. Default: no limit.", example="50MiB"
     )
     at_once: int = field(
         "integer",
@@ -134,5 +134,5 @@ class VmBackup:
         "integer", "Number of its monthly backups to keep.", example=12, minimum=0
     )
     rate: int | None = optional_field(
-        "size", "Most data that its backup writes in a second.", example="50MiB"
+        "rate", "Most data that its backup writes in a second.", example="50MiB"
     )

@@ -12,7 +12,10 @@ from typing import Any
 from kvmha.core.immutable import immutable
 
 # Kinds whose values cannot be passwords, so that messages may quote them.
-_QUOTABLE_KINDS = ("name", "integer", "boolean", "duration", "size", "address", "path", "device")
+_QUOTABLE_KINDS = (
+    *("integer", "duration", "size", "rate"),
+    *("name", "boolean", "address", "path", "device"),
+)
 
 Scalar = str | int | bool
 
@@ -27,9 +30,9 @@ class Meta:
     """The metadata of one pillar key, for the loader, the schema and the reference page.
 
     ``kind`` is one of text, name, word (any text, number or boolean, kept as text), integer,
-    boolean, duration (kept as ``timedelta``), size (kept as bytes), address, path, device, scalars
-    (a free mapping of scalars), nvsets (such a mapping, or a list of sets of name-value pairs),
-    permission (see ``permission``) or object.
+    boolean, duration (kept as ``timedelta``), size (kept as bytes), rate (bytes per second),
+    address, path, device, scalars (a free mapping of scalars), nvsets (such a mapping, or a list
+    of sets of name-value pairs), permission (see ``permission``) or object.
 
     * ``many``: the value is a list of that kind.
     * ``of``: the dataclass of an object, or its name if the class is recursive.

@@ -22,6 +22,8 @@ UNQUOTED = "UNQUOTED"
 THOUSANDS = re.compile(r"\s*[1-9]\d{0,2}\.\d{3}\s*([A-Za-z])")
 _COMMA = re.compile(r"\d,(\d+)")
 _MONTHS = re.compile(r"\d\s*(mo|y)", re.IGNORECASE)
+_PER_SECOND = re.compile(r"\s*(/s(ec)?|(?<=B)ps)\s*\Z")
+_BITS = re.compile(r"\s*(\d{1,15}(?:\.\d{1,9})?)\s*([kKmMgG])i?(b|[bB]its?|bps)\s*\Z")
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
 _NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -298,6 +300,17 @@ def _read_size(value: Any, meta: Meta) -> int:
     return _within(values.rounded_up(size, meta.step), meta)
 
 
+def _read_rate(value: Any, meta: Meta) -> int:
+    amount = _PER_SECOND.sub("", value) if isinstance(value, str) else value
+    if isinstance(amount, str) and (bits := _BITS.match(amount)):
+        number, power = bits[1], bits[2].upper()
+        count = float(number) * 1000 ** (values.POWERS.index(power) + 1) / 8
+        size = f"{count / values.MIB:.0f}MiB" if count >= values.MIB else f"{count:.0f}B"
+        hint = f"for bits, write {size}; for bytes, write {number}{power}iB"
+        raise Unreadable(f"{value!r} looks like bits, but a rate counts bytes", hint, "BAD_SIZE")
+    return _read_size(amount, meta)
+
+
 def _read_address(value: Any, meta: Meta) -> str:
     try:
         return str(ipaddress.ip_address(_read_text(value, meta)))
@@ -378,6 +391,7 @@ _READERS: dict[str, Callable[[Any, Meta], Any]] = {
     "boolean": _read_boolean,
     "duration": _read_duration,
     "size": _read_size,
+    "rate": _read_rate,
     "address": _read_address,
     "path": _read_path,
     "device": _read_path,

@@ -32,6 +32,7 @@ KINDS = {
     "boolean": Kind("true or false"),
     "duration": Kind("duration", values.duration),
     "size": Kind("size", values.size),
+    "rate": Kind("size per second", values.size),
     "address": Kind("IP address"),
     "path": Kind("absolute path"),
     "device": Kind("device path"),

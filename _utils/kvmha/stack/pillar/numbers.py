@@ -51,7 +51,7 @@ def _problem(node: Any, path: str) -> Problem | None:
     place = _MERGED.sub("", path).removeprefix(f"{KEY}.")
     meta = field_at(place, ClusterSpec)
     if not is_number:
-        if meta is None or meta.kind not in ("size", "duration"):
+        if meta is None or meta.kind not in ("size", "rate", "duration"):
             return None
         hint = "remove the point if it separates thousands, or use a smaller unit"
         return Problem(place, "is read with a decimal point", hint, "REREAD")

@@ -37,6 +37,8 @@ def refusal(typed, place, text):
         ("vm_backups.every", "1h30m", "90min"),
         ("vm_backups.every", "1 day 12 Hours", "36h"),
         ("vms[0].memory", "2Gi", "2GiB"),
+        ("vm_backups.rate", "50MB/s", "50MiB"),
+        ("vms[0].backup", "{rate: 1 GiB/sec}", "{rate: 1G}"),
     ],
 )
 def test_a_clear_spelling_is_accepted(typed, place, text, plain):
@@ -50,6 +52,10 @@ def test_a_clear_spelling_is_accepted(typed, place, text, plain):
         ("vms[0].memory", "2,048MiB", "has a comma", "2048MiB"),
         ("vm_backups.every", "1,5h", "has a comma", "1.5h"),
         ("vm_backups.every", "1 month", "months and years", "30d"),
+        ("vm_backups.rate", "100Mb", "bits", "12MiB"),
+        ("vm_backups.rate", "1Gbit/s", "bits", "119MiB"),
+        ("vm_backups.rate", "100 mbps", "bits", "100MiB"),
+        ("vm_backups.rate", "2,5MB/s", "has a comma", "2.5MB"),
     ],
 )
 def test_a_refusal_names_its_cause_and_a_cure(typed, place, text, cause, cure):
