@@ -211,6 +211,7 @@ ELEMENTS: dict[str, Callable[[Meta, Any], Element] | None] = {
     "name": _text(_NAME),
     "word": _text(),
     "integer": _number,
+    "hour": _number,
     "boolean": _boolean,
     "duration": _text(_DURATION),
     "size": _text(_SIZE),

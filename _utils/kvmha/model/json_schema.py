@@ -143,6 +143,11 @@ def _integer(meta: Meta) -> Schema:
     return schema | {name: bound for name, bound in bounds.items() if bound is not None}
 
 
+def _hour(meta: Meta) -> Schema:
+    in_base_60 = {"type": "integer", "multipleOf": 60, "minimum": 60, "maximum": 23 * 60}
+    return {"anyOf": [_integer(meta), _pattern(r"([01]?\d|2[0-3]):00")(meta), in_base_60]}
+
+
 def _boolean(_meta: Meta) -> Schema:
     # YAML 1.2, which editors speak, reads `yes` as text; so does 1.1 in quotes.
     spellings = _any_case("true", "yes", "on", "y", "false", "no", "off", "n")
@@ -159,6 +164,7 @@ _SHAPES: dict[str, Callable[[Meta], Schema]] = {
     "word": lambda _meta: _SCALAR,
     "name": _pattern("[A-Za-z0-9_][A-Za-z0-9_.-]*"),
     "integer": _integer,
+    "hour": _hour,
     "boolean": _boolean,
     "duration": _pattern(f"{_NOT_ZERO}({_NUMBER}({_any_case(*TYPED_MS_PER)}) *)+"),
     "size": _pattern(_SIZE),

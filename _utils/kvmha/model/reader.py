@@ -229,7 +229,7 @@ class Reader:
             return self._blank(inner, place)
         if meta.kind == "duration":
             return -next(self._numbers) * MILLISECOND
-        if meta.kind in ("integer", "size", "rate"):
+        if meta.kind in ("integer", "hour", "size", "rate"):
             return -next(self._numbers)
         if meta.kind == "boolean":
             return False

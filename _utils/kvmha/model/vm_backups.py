@@ -27,7 +27,7 @@ class VmBackups:
         minimum=_SHORTEST,
     )
     hour: int = field(
-        "integer",
+        "hour",
         "Hour of the nodes' local time at which daily and longer intervals begin.",
         default=1,
         example=22,

@@ -13,7 +13,7 @@ from kvmha.core.immutable import immutable
 
 # Kinds whose values cannot be passwords, so that messages may quote them.
 _QUOTABLE_KINDS = (
-    *("integer", "duration", "size", "rate"),
+    *("integer", "hour", "duration", "size", "rate"),
     *("name", "boolean", "address", "path", "device"),
 )
 
@@ -31,8 +31,8 @@ class Meta:
 
     ``kind`` is one of text, name, word (any text, number or boolean, kept as text), integer,
     boolean, duration (kept as ``timedelta``), size (kept as bytes), rate (bytes per second),
-    address, path, device, scalars (a free mapping of scalars), nvsets (such a mapping, or a list
-    of sets of name-value pairs), permission (see ``permission``) or object.
+    hour (22 or 22:00), address, path, device, scalars (a free mapping of scalars), nvsets (such a
+    mapping, or a list of sets of name-value pairs), permission (see ``permission``) or object.
 
     * ``many``: the value is a list of that kind.
     * ``of``: the dataclass of an object, or its name if the class is recursive.

@@ -24,6 +24,8 @@ _COMMA = re.compile(r"\d,(\d+)")
 _MONTHS = re.compile(r"\d\s*(mo|y)", re.IGNORECASE)
 _PER_SECOND = re.compile(r"\s*(/s(ec)?|(?<=B)ps)\s*\Z")
 _BITS = re.compile(r"\s*(\d{1,15}(?:\.\d{1,9})?)\s*([kKmMgG])i?(b|[bB]its?|bps)\s*\Z")
+_TIME_OF_DAY = re.compile(r"\s*([01]?\d|2[0-3]):([0-5]\d)\s*\Z")
+_BASE_60 = range(60, 24 * 60)  # YAML reads 1:00 to 23:59 as these numbers
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
 _NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -222,6 +224,21 @@ def _read_integer(value: Any, meta: Meta) -> int:
     return _within(int(str(value).strip().partition(".")[0]), meta)
 
 
+def _read_hour(value: Any, meta: Meta) -> int:
+    if isinstance(value, str) and (time := _TIME_OF_DAY.match(value)):
+        hour, minute = int(time[1]), int(time[2])
+    elif isinstance(value, int) and value in _BASE_60:
+        hour, minute = divmod(value, 60)
+        if value % 100 == 0:
+            message = f"is ambiguous: YAML reads {hour}:{minute:02} and {value:04} alike"
+            raise Unreadable(message, f"write {hour} or {value // 100}")
+    else:
+        return _read_integer(value, meta)
+    if minute:
+        raise Unreadable(f"{hour}:{minute:02} is not a whole hour", f"write {hour}")
+    return hour
+
+
 def _read_boolean(value: Any, meta: Meta) -> bool:
     try:
         return values.boolean(value)
@@ -388,6 +405,7 @@ _READERS: dict[str, Callable[[Any, Meta], Any]] = {
     "name": _read_name,
     "word": _read_word,
     "integer": _read_integer,
+    "hour": _read_hour,
     "boolean": _read_boolean,
     "duration": _read_duration,
     "size": _read_size,

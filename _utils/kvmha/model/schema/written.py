@@ -29,6 +29,7 @@ KINDS = {
     "name": Kind("name"),
     "word": Kind("text or number"),
     "integer": Kind("integer"),
+    "hour": Kind("whole hour"),
     "boolean": Kind("true or false"),
     "duration": Kind("duration", values.duration),
     "size": Kind("size", values.size),

@@ -55,6 +55,8 @@ def _problem(node: Any, path: str) -> Problem | None:
             return None
         hint = "remove the point if it separates thousands, or use a smaller unit"
         return Problem(place, "is read with a decimal point", hint, "REREAD")
+    if meta and meta.kind == "hour":
+        return None
     if meta and _is_text(meta):
         message = "is read as a number, and loses its spelling"
         return Problem(place, message, _QUOTES, kinds.UNQUOTED)

@@ -39,6 +39,11 @@ def refusal(typed, place, text):
         ("vms[0].memory", "2Gi", "2GiB"),
         ("vm_backups.rate", "50MB/s", "50MiB"),
         ("vms[0].backup", "{rate: 1 GiB/sec}", "{rate: 1G}"),
+        ("vm_backups.hour", "22:00", "22"),
+        ("vm_backups.hour", "'22:00'", "22"),
+        ("vm_backups.hour", "02:00", "2"),
+        ("vm_backups.hour", "1:00", "1"),
+        ("vm_backups.hour", "00:00", "0"),
     ],
 )
 def test_a_clear_spelling_is_accepted(typed, place, text, plain):
@@ -56,6 +61,10 @@ def test_a_clear_spelling_is_accepted(typed, place, text, plain):
         ("vm_backups.rate", "1Gbit/s", "bits", "119MiB"),
         ("vm_backups.rate", "100 mbps", "bits", "100MiB"),
         ("vm_backups.rate", "2,5MB/s", "has a comma", "2.5MB"),
+        ("vm_backups.hour", "22:30", "22:30 is not a whole hour", "22"),
+        ("vm_backups.hour", "02:30", "2:30 is not a whole hour", "2"),
+        ("vm_backups.hour", "600", "10:00 and 0600", "10"),
+        ("vm_backups.hour", "20:00", "1200", "20"),
     ],
 )
 def test_a_refusal_names_its_cause_and_a_cure(typed, place, text, cause, cure):

@@ -170,3 +170,8 @@ def test_cores_and_a_bare_memory_size_are_read_as_meant(check):
 def test_an_ambiguous_value_is_refused(check, old, new, place):
     (problem,) = check(a=SITE.replace(old, new))["problems"]
     assert f" vms[2].{place}: " in problem
+
+
+def test_a_time_of_day_is_no_base_60_number(check):
+    answer = check(a=SITE, b="kvmha: {vm_backups: {hour: 22:00}}")
+    assert answer["problems"] == answer["warnings"] == []
