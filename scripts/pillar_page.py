@@ -20,6 +20,7 @@ All keys belong under the top-level key `kvmha`. An omitted or empty key takes i
 Check a file with `salt-run kvmha.validate_pillar FILE` before you deploy it;
 [Validation rules](rules.md) lists the checks that involve several keys. The example after each
 table shows the syntax of its keys, and is not necessarily a valid combination.
+A list of one name, address or path needs no brackets.
 
 Durations and sizes consist of a number and a case-insensitive unit:
 

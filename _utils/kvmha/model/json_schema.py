@@ -12,7 +12,14 @@ from typing import Any
 
 from kvmha.core.values import TYPED_MS_PER
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
+from kvmha.model.schema.fields import (
+    Meta,
+    class_of,
+    classes_of,
+    default_of,
+    fields_of,
+    takes_one_item,
+)
 from kvmha.model.schema.written import is_list, limits, summary, written
 
 Schema = dict[str, Any]
@@ -117,7 +124,8 @@ def _value(meta: Meta) -> Schema:
         schema |= {"type": ["string", "integer"], "minimum": bare[0], "maximum": bare[-1]}
     if not is_list(meta):
         return schema
-    return {"type": "array", "items": schema} | ({"minItems": 1} if meta.required else {})
+    items = {"type": "array", "items": schema} | ({"minItems": 1} if meta.required else {})
+    return {"anyOf": [items, schema]} if takes_one_item(meta) else items
 
 
 def _reference(cls: type | None) -> Schema:

@@ -13,11 +13,12 @@ from kvmha.core.errors import Problem
 from kvmha.core.values import MILLISECOND, ZERO
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema import kinds, places
-from kvmha.model.schema.fields import Meta, class_of, default_of, fields_of
+from kvmha.model.schema.fields import Meta, class_of, default_of, fields_of, takes_one_item
 from kvmha.model.schema.form_yaml import KEY
 from kvmha.model.vms import Vm, VmDefaults
 
 _UNSET = ("", None)
+_SEPARATOR = re.compile(r"[,\s]")  # a text with one may be meant as several items
 
 
 def read_cluster(data: Mapping[str, Any]) -> tuple[ClusterSpec, Reader]:
@@ -160,6 +161,8 @@ class Reader:
             return self._read_plain_set(value, meta, place)
         if not meta.many:
             return self._read_item(value, meta, place)
+        if takes_one_item(meta) and isinstance(value, str) and not _SEPARATOR.search(value):
+            return (self._read_item(value, meta, place),)
         if not kinds.is_list(value):
             message = f"expected a list, found {kinds.described(value, meta)}"
             hint = "begin items with '- '"

@@ -168,7 +168,7 @@ def test_every_default_and_example_validates():
         for key, key_schema in definition.get("properties", {}).items():
             root_schema = {"$ref": f"#/$defs/{name}/properties/{key}", "$defs": root["$defs"]}
             for value in (*key_schema.get("examples", []), key_schema.get("default", "")):
-                if value == "" and "anyOf" not in key_schema:
+                if value == "" and "#/$defs/empty" not in str(key_schema):
                     continue  # required: there is no default
                 assert jsonschema.Draft202012Validator(root_schema).is_valid(value), (name, key)
                 checked += 1

@@ -101,6 +101,11 @@ def parts(doc: str, cls: type | str, xml: str = "", only: tuple[str, ...] = ()) 
     return field("object", doc, of=cls, xml=xml, only=only, many=True, default=())
 
 
+def takes_one_item(meta: Meta) -> bool:
+    """Return True if this list may be written as its only item: ``to: ops@example.com``."""
+    return meta.many and meta.kind in ("text", "name", "address", "path", "device")
+
+
 def class_of(meta: Meta) -> type | None:
     """Return the dataclass of a field's value, or None if the field does not hold objects."""
     return RECURSIVE[meta.of] if isinstance(meta.of, str) else meta.of

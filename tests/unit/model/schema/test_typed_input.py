@@ -44,6 +44,12 @@ def refusal(typed, place, text):
         ("vm_backups.hour", "02:00", "2"),
         ("vm_backups.hour", "1:00", "1"),
         ("vm_backups.hour", "00:00", "0"),
+        (
+            "notifications",
+            "{mail: {server: m, sender: a@example.com, to: ops@example.com}}",
+            "{mail: {server: m, sender: a@example.com, to: [ops@example.com]}}",
+        ),
+        ("vms[0].tags", "prod", "[prod]"),
     ],
 )
 def test_a_clear_spelling_is_accepted(typed, place, text, plain):
@@ -65,6 +71,13 @@ def test_a_clear_spelling_is_accepted(typed, place, text, plain):
         ("vm_backups.hour", "02:30", "2:30 is not a whole hour", "2"),
         ("vm_backups.hour", "600", "10:00 and 0600", "10"),
         ("vm_backups.hour", "20:00", "1200", "20"),
+        ("vms[0].tags", "prod, web", "expected a list", "[prod, web]"),
+        (
+            "fencing.sbd.devices",
+            "/dev/disk/by-id/a,/dev/disk/by-id/b",
+            "expected a list",
+            "[/dev/disk/by-id/a,/dev/disk/by-id/b]",
+        ),
     ],
 )
 def test_a_refusal_names_its_cause_and_a_cure(typed, place, text, cause, cure):

@@ -109,9 +109,9 @@ SHAPES = {
         "fencing.sbd.devices[1]: is empty (hint: set a value or remove it) [MISSING]",
     ),
     "text for a list": (
-        {"nodes[0].links": "192.168.56.101"},
-        "nodes[0].links: expected a list, found '192.168.56.101' "
-        "(hint: write [192.168.56.101]) [WRONG_KIND]",
+        {"nodes[0].links": "192.168.56.101, 10.0.0.1"},
+        "nodes[0].links: expected a list, found '192.168.56.101, 10.0.0.1' "
+        "(hint: write [192.168.56.101, 10.0.0.1]) [WRONG_KIND]",
     ),
     "mapping for a list": (
         {"fencing.sbd.devices": {"a": "/dev/b"}},
