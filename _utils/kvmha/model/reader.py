@@ -217,6 +217,10 @@ class Reader:
             if key in names:
                 continue
             hint, name = places.hint(str(key), list(names), place, self.root)
+            if data[key] is None and not (name and str(key).isidentifier()):
+                cause = kinds.comma_hint(key)
+                is_elsewhere = key in places.places(self.root)
+                hint, name = f"{hint}; {cause}" if is_elsewhere else cause, ""
             meant.add(name)
             shown = str(key) or "''"
             where = f"{place}.{shown}" if place else shown

@@ -348,6 +348,13 @@ def _read_path(value: Any, meta: Meta) -> str:
     return re.sub(r"/(\.?/)+", "/", f"{text}/").rstrip("/") or "/"
 
 
+def comma_hint(key: Any) -> str:
+    """Return the hint for a ``key`` without a value: YAML reads ``{a: b, c}`` as two keys."""
+    is_number = str(key)[:1].isdigit()
+    cure = "write numbers without a comma" if is_number else "put the whole value in quotes"
+    return f"in braces, a comma ends a value: {cure}"
+
+
 def _read_scalars(value: Any, meta: Meta) -> dict[str, str | int | bool]:
     if not isinstance(value, Mapping):
         raise Unreadable(f"expected a mapping, found {described(value)}", example(meta))
@@ -358,7 +365,7 @@ def _read_scalars(value: Any, meta: Meta) -> dict[str, str | int | bool]:
         if not isinstance(item, (str, int)):
             hint = example(meta) if _is_compound(item) else _QUOTES
             message = f"{key} must be a string, number or boolean, not {described(item)}"
-            raise Unreadable(message, hint)
+            raise Unreadable(message, f"set a value; {comma_hint(key)}" if item is None else hint)
         if not isinstance(key, (str, int)) or isinstance(key, bool):
             raise Unreadable(f"the key {key} is not a string", _QUOTES)
         if meta.xml.endswith(("@*", "*#")) and not _ATTRIBUTE.match(str(key)):

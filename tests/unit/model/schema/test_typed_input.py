@@ -84,3 +84,19 @@ def test_a_refusal_names_its_cause_and_a_cure(typed, place, text, cause, cure):
     problem = refusal(typed, place, text)
     assert problem.place == place and cause in problem.message and f"write {cure}" in problem.hint
     typed(place, cure)
+
+
+@pytest.mark.parametrize(
+    ("text", "hint"),
+    [
+        ("{name: a, memory: 1G, description: Orders, nightly export}", "in quotes"),
+        ("{name: a, memory: 1G, description: Orders, nightly}", "in quotes"),
+        ("{name: a, memory: 1G, params: {options: ro,sync}}", "in quotes"),
+        ("{name: a, memory: 1G, stop_timeout: 1,5min}", "numbers without a comma"),
+        ("{name: a, memory: 1G, vcpu: }", "did you mean 'vcpus'?"),
+    ],
+)
+def test_a_comma_in_braces_is_named(typed, text, hint):
+    with pytest.raises(InvalidInput) as caught:
+        typed("vms[0]", text)
+    assert hint in str(caught.value) and "valid keys" not in str(caught.value)
