@@ -49,7 +49,7 @@ class Domain:
     )
     title: str | None = xml_value("Short description.", "title#", "Books")
     description: str | None = xml_value(
-        "Long description.", "description#", "accounting of branch 7"
+        "Long description.", "description#", "accounting of branch 7", one_line=False
     )
     metadata: tuple[str, ...] = field(
         "word",

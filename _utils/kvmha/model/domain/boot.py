@@ -24,7 +24,7 @@ class Entry:
     """``vms[].domain.sysinfo.system[]``: one entry in a firmware table."""
 
     name: str | None = xml_value("Name.", "@name", "serial")
-    value: str | None = xml_value("Value.", "#", "4711")
+    value: str | None = xml_value("Value.", "#", "4711", one_line=False)
 
 
 @immutable
@@ -77,7 +77,9 @@ class Os:
     initrd: str | None = xml_value(
         "Initial RAM disk for the kernel.", "initrd#", "/srv/vmstore/web1/initrd"
     )
-    cmdline: str | None = xml_value("Kernel command line.", "cmdline#", "console=ttyS0")
+    cmdline: str | None = xml_value(
+        "Kernel command line.", "cmdline#", "console=ttyS0", one_line=False
+    )
     dtb: str | None = xml_value("Device tree.", "dtb#", "/srv/vmstore/web1/board.dtb")
     boot: tuple[str, ...] = xml_values(
         "Boot devices in order: hd, cdrom, network or fd.", "boot@dev", ["hd"]

@@ -12,9 +12,9 @@ from typing import Any
 from kvmha.model.schema.fields import field
 
 
-def xml_value(doc: str, xml: str, example: Any = None) -> Any:
+def xml_value(doc: str, xml: str, example: Any = None, *, one_line: bool = True) -> Any:
     """Return a field for one value, absent by default."""
-    return field("word", doc, xml=xml, example=example, default=None, blank=True)
+    return field("word", doc, xml=xml, example=example, default=None, blank=True, one_line=one_line)
 
 
 def xml_values(doc: str, xml: str, example: Any = None) -> Any:

@@ -41,6 +41,7 @@ class Meta:
     * ``blank``: an empty string is a value, and does not mean unset.
     * ``key``: the path in corosync.conf, if not the field's name (see ``stack.corosync.keys``).
     * ``lines``: the value may have several lines, as may any value that goes into XML.
+    * ``one_line``: a value for XML has only one line; a line break at its end is dropped.
     * ``reloadable``: a running corosync applies a change at a reload.
     * ``step``: a size is rounded up to a multiple of this.
     * ``former_default``: an earlier release's default, which its saved forms still contain.
@@ -62,6 +63,7 @@ class Meta:
     blank: bool = False
     key: str = ""
     lines: bool = False
+    one_line: bool = False
     reloadable: bool = False
     step: int = 1
     former_default: Any = None

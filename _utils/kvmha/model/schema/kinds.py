@@ -169,6 +169,8 @@ def _read_word(value: Any, meta: Meta) -> str:
     text = _check_xml_characters(str(value))
     if not (meta.xml or meta.lines):
         text = one_line(text.strip())
+    if meta.one_line and "\n" in (text := text.rstrip("\r\n")):
+        raise Unreadable("contains a line break", "type it on one line", "HIDDEN_CHARACTER")
     if ":" in meta.xml and text.count(":") not in (1, 2):
         raise Unreadable("is not a valid agent name", example(meta), "BAD_AGENT")
     return text

@@ -50,6 +50,11 @@ def refusal(typed, place, text):
             "{mail: {server: m, sender: a@example.com, to: [ops@example.com]}}",
         ),
         ("vms[0].tags", "prod", "[prod]"),
+        (
+            "vms[0].domain",
+            '{title: "Orders\\n", on_crash: "destroy\\n"}',
+            "{title: Orders, on_crash: destroy}",
+        ),
     ],
 )
 def test_a_clear_spelling_is_accepted(typed, place, text, plain):
@@ -100,3 +105,8 @@ def test_a_comma_in_braces_is_named(typed, text, hint):
     with pytest.raises(InvalidInput) as caught:
         typed("vms[0]", text)
     assert hint in str(caught.value) and "valid keys" not in str(caught.value)
+
+
+def test_only_free_text_of_a_domain_has_line_breaks(typed):
+    assert "line break" in refusal(typed, "vms[0].domain", r'{title: "a\nb"}').message
+    assert typed("vms[0].domain", r'{description: "a\nb\n"}').vms[0].domain.description == "a\nb\n"
