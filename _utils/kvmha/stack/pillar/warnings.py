@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from kvmha.core.errors import Problem
-from kvmha.core.values import ZERO, duration, rounded_size, size
+from kvmha.core.values import MIB, ZERO, duration, rounded_size, size
 from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.devices import devices, of_kind
@@ -29,6 +29,7 @@ _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _MAPPER = "/dev/mapper/"
 _DRBD = re.compile(r"/dev/drbd[\d/_]")
 _LONG, _SHORT = 60, 1000  # the error factors of writing min for s, and ms for s
+_LEAST_MEMORY = 32 * MIB  # that of the VM in the acceptance test
 _STOP_WITH_AGENT = timedelta(seconds=90)  # the 60 s of ``_stops``, and time to shut down
 
 
@@ -38,7 +39,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
         *(fencing_loop, path_warnings, _aliases, _backups, _drbd, implied_pins, _too_large),
-        obstacle_warnings,
+        *(obstacle_warnings, _too_small),
     )
     return [problem for check in checks for problem in check(spec)]
 
@@ -83,6 +84,17 @@ def _too_large(spec: ClusterSpec) -> Iterator[Problem]:
         )
         hint = "reduce the VM's size, or raise nodes[].capacity"
         yield Problem(f"vms[{index}].memory", message, hint, "VM_TOO_LARGE")
+
+
+def _too_small(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn of memory that probably has the wrong unit, such as 2M for 2G."""
+    for index, vm in enumerate(spec.vms):
+        current = vm.domain.current_memory if vm.domain else None
+        for key, memory in (("memory", vm.memory), ("domain.current_memory", current)):
+            if memory and memory < _LEAST_MEMORY:
+                message = f"{size(memory)} is too little for an ordinary guest"
+                hint = "check the unit: MiB or GiB"
+                yield Problem(f"vms[{index}].{key}", message, hint, "MEMORY_UNUSUAL")
 
 
 def _names(spec: ClusterSpec) -> Iterator[Problem]:
