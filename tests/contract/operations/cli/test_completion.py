@@ -95,3 +95,20 @@ def test_the_wheel_has_a_script_and_a_launcher_that_finds_a_onedir(tmp_path):
     env = {"PATH": f"{tmp_path}:/usr/bin"}
     printed = subprocess.check_output(["kvmha", "--version"], env=env, text=True)
     assert printed == f"onedir\nonedir\nkvmha {kvmha.__version__}\n"
+
+
+@pytest.mark.parametrize("unbuffered", ["", "1"])
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ("--help >/dev/full", "No space left on device"),
+        ("check pillar/examples/small_site.sls >/dev/full", "No space left on device"),
+        ("check pillar/examples/small_site.sls >&-", "it is closed"),
+    ],
+)
+def test_output_that_cannot_be_written_is_one_line(line, cause, unbuffered):
+    env = {"PATH": PATH, "PYTHONUNBUFFERED": unbuffered}
+    argv = ["sh", "-c", f"kvmha {line}"]
+    done = subprocess.run(argv, cwd=ROOT, env=env, capture_output=True, text=True, check=False)
+    assert done.stderr.startswith(f"kvmha: cannot write the output: {cause}")
+    assert done.stderr.count("\n") == 1 and done.returncode == os.EX_IOERR
