@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from kvmha.core import files, printable
-from kvmha.core.errors import shown_urls
+from kvmha.core.errors import of_system, shown_urls
 from kvmha.core.in_parallel import at_once
 from kvmha.stack.history import caller
 from kvmha.stack.history.entry import BEGUN, DONE, FAILED, INTERRUPTED, Entry
@@ -103,7 +103,14 @@ def end_killed(store: Store, root: Path) -> None:
 
 def harmless(work: Callable[[], R], seconds: float = 2.0) -> R | None:
     """Return the result of ``work``; log a warning instead if it fails or hangs."""
-    results, errors = at_once({"history": work}, seconds)
+
+    def explained() -> R:
+        try:
+            return work()
+        except OSError as error:
+            raise of_system(error) from None
+
+    results, errors = at_once({"history": explained}, seconds)
     for error in errors.values():
         log.warning("the history may be incomplete: %s", error)
     return results.get("history")

@@ -72,8 +72,9 @@ class Store:
         try:
             with self._locked():
                 self._add(entries)
-        except OSError:
+        except OSError as error:
             if not self.spare or Store(self.spare).size() > _SPARE_SIZE:
+                error.filename = error.filename or str(self.folder / "*.log")  # none after a write
                 raise
             Store(self.spare).add(*entries)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import multiprocessing
 import socket
@@ -17,7 +18,7 @@ from kvmha.model.notifications import Notifications
 from kvmha.stack.history import caller
 from kvmha.stack.history.entry import Entry
 from kvmha.stack.history.query import Query
-from kvmha.stack.history.recording import on_host
+from kvmha.stack.history.recording import harmless, on_host
 from kvmha.stack.history.store import Batch, Store
 from kvmha.stack.notifications.desired import SETTINGS, Settings
 from kvmha.stack.notifications.format_message import Message
@@ -98,6 +99,17 @@ def test_a_disk_that_cannot_be_written_loses_no_entry(store, tmp_path):
     with on_host("command", "start", root=tmp_path):
         pass
     assert [it.outcome for it in read(Query(), tmp_path)] == ["done"]
+
+
+def test_a_full_disk_is_named_with_a_next_step(tmp_path, monkeypatch, caplog):
+    def full(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    store = Store.of_master(str(tmp_path), "alpha")
+    store.add(event("one"))
+    monkeypatch.setattr("os.fsync", full)
+    harmless(lambda: store.add(event("two")))
+    assert f"df -h {store.folder};" in caplog.text and "Errno" not in caplog.text
 
 
 def test_a_store_that_hangs_does_not_stop_a_command(store, tmp_path, monkeypatch):
