@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import field
+from itertools import pairwise
 
 from kvmha.core.immutable import immutable
 
@@ -13,6 +14,7 @@ BEGUN, DONE, FAILED, INTERRUPTED, KILLED = "begun", "done", "failed", "interrupt
 REFUSED = "refused"  # a command that has changed nothing
 CONVERTED = "message-"  # begins the ID of an event that an earlier release has stored, without VMs
 LATEST = 2.0**33  # seconds since 1970; a later time is damage
+_LOGGED_WITHIN = 60  # seconds; a command finds its cluster before it writes its beginning
 _YEAR = 366 * 86_400
 
 
@@ -48,6 +50,22 @@ def merged(entries: Iterable[Entry]) -> list[Entry]:
     """Return each entry once, with its outcome if that is known; the oldest first."""
     progress = sorted(entries, key=lambda it: (it.outcome != BEGUN, it.ended, len(it.vms)))
     return sorted({it.id: it for it in progress}.values(), key=lambda it: it.time)
+
+
+def in_order(entries: Iterable[Entry], logs: Iterable[Iterable[Entry]]) -> list[Entry]:
+    """Sort ``entries`` by time, but keep the order in which each of ``logs`` has their beginnings.
+
+    The two differ after a clock was set back. Its later time is taken as the right one.
+    """
+    listed = list(entries)
+    ranks = {it.id: (it.time, 0) for it in listed}
+    for log in logs:
+        begun = [it.id for it in log if it.outcome == BEGUN and it.id in ranks]
+        for later, earlier in pairwise(reversed(begun)):
+            time, place = ranks[later]
+            if ranks[earlier][0] > time + _LOGGED_WITHIN:
+                ranks[earlier] = time, place - 1
+    return sorted(listed, key=lambda it: ranks[it.id])
 
 
 def worth_keeping(sizes: Iterable[tuple[Entry, int]], room: int, now: float) -> list[Entry]:

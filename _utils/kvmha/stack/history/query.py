@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from datetime import datetime, timezone
 from fnmatch import fnmatchcase
+from itertools import chain
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
@@ -23,6 +24,7 @@ from kvmha.stack.history.entry import (
     STARTED,
     STOPPED,
     Entry,
+    in_order,
     merged,
 )
 
@@ -49,10 +51,12 @@ class Query:
             raise KvmhaError(text, hint="give an earlier time for since")
         return cls(tuple(vms), first, last)
 
-    def select(self, entries: Iterable[Entry]) -> list[Entry]:
-        """Return the matching ``entries``, each once, the oldest first."""
-        found = self._about_vms(merged(entries)) if self.vms else merged(entries)
-        return [it for it in found if self.since <= max(it.time, it.ended) and it.time < self.until]
+    def select(self, *logs: Sequence[Entry]) -> list[Entry]:
+        """Return the matching entries of ``logs``, each once, the oldest first."""
+        entries = merged(chain(*logs))
+        found = self._about_vms(entries) if self.vms else entries
+        recent = (it for it in found if self.since <= max(it.time, it.ended))
+        return in_order((it for it in recent if it.time < self.until), logs)
 
     def _about_vms(self, entries: Sequence[Entry]) -> list[Entry]:
         """Return the entries about the selected VMs and hosts, and about related commands.

@@ -14,6 +14,7 @@ import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 
 from kvmha.core import files, records
@@ -80,10 +81,14 @@ class Store:
 
     def entries(self, since: float = 0.0) -> Iterator[Entry]:
         """Yield at least the entries ``since`` a time, unordered. Damaged lines are skipped."""
+        return chain.from_iterable(self.by_log(since))
+
+    def by_log(self, since: float = 0.0) -> Iterator[list[Entry]]:
+        """Yield the ``entries`` of each log in the order of its lines, and then the ``killed``."""
         for path in self._logs().values():
             recent = (line for line in _lines(path) if _number(line) >= since * 1e6)
-            yield from filter(None, map(_entry, recent))
-        yield from self.killed()
+            yield list(filter(None, map(_entry, recent)))
+        yield list(self.killed())
 
     def killed(self) -> Iterator[Entry]:
         """Yield an end for each command and task whose process is gone without having added one."""

@@ -36,7 +36,7 @@ def event(text, days=0.0, vm="web1", kind="vm_failed", **more):
 
 
 def texts(store, *vms):
-    return [it.text for it in Query(vms).select(store.entries())]
+    return [it.text for it in Query(vms).select(*store.by_log())]
 
 
 def keep(root):
@@ -81,6 +81,19 @@ def test_an_entry_after_the_clock_went_back_is_copied(store, monkeypatch):
     monkeypatch.setattr(time, "time_ns", lambda: 0)
     store.add(event("two"))
     assert len(store.following(origin, end, 5).lines) == 1
+
+
+def test_commands_keep_their_order_when_the_clock_is_set_back(store, tmp_path):
+    def begin(text, hours_ago):
+        store.add(event(text, hours_ago / 24, kind="command", outcome="begun"))
+
+    begin("backup", 5)
+    store.add(event("failure", 4 / 24))
+    for text, hours_ago in (("move", 1.1), ("stop", 1), ("start", 3)):
+        begin(text, hours_ago)
+    store.add(event("noticed late", 6 / 24))
+    listed = [it.text for it in read(Query(), tmp_path)]
+    assert listed == ["noticed late", "backup", "failure", "move", "stop", "start"]
 
 
 def test_a_flapping_vm_pushes_out_only_its_own_oldest_failures(store):

@@ -37,8 +37,8 @@ def listing(master: Master, names: Sequence[str], since: str, until: str) -> dic
     stores = [
         Store.of_master(master.opts["cachedir"], it) for it in (cluster.cluster.first_name, "")
     ]
-    own = [store.entries(query.since) for store in stores]
-    entries = query.select(entry for source in (*copies, *own) for entry in source)
+    own = [log for store in stores for log in store.by_log(query.since)]
+    entries = query.select(*copies, *own)
     if len(entries) > _MOST:
         entries = entries[-_MOST:]
         first = utc(entries[0].time + 1, "%Y-%m-%dT%H:%M:%S")
