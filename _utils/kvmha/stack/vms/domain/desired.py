@@ -233,7 +233,7 @@ def plan(spec: ClusterSpec, vm: Vm, observed: Observed) -> Plan:
     changes += desired_monitor.changes(spec, vm, observed.monitor)
     changes += _disk_changes(spec, vm, observed, notes)
     changes += desired_disks.changes(spec, vm, observed.disks, notes, files=bool(observed.images))
-    advice: list[str] = []
+    advice = desired_disks.advice(vm, observed.disks)
     changes += _xml_changes(spec, vm, observed, advice)
     if observed.is_readable_by_others:
         modes = "readable by all", "readable by root"

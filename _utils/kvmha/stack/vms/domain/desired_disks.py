@@ -16,7 +16,7 @@ from typing import Any
 
 from kvmha.core import consent, values
 from kvmha.core.consent import Objection, Signature, Stamp
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Action, Change
 from kvmha.core.xml_text import select
@@ -280,6 +280,18 @@ def changes(
     elif observed.seed and not observed.wanted_seed:
         notes.append(f"{seed_path(spec, vm)} is not needed: the node that runs the VM deletes it")
     return planned
+
+
+def advice(vm: Vm, observed: ObservedDisks) -> list[str]:
+    """Return a note if the seed is replaced. The former ``instance-id`` is not recorded."""
+    if not (observed.seed and observed.lacks_seed):
+        return []
+    text = "after its first boot, cloud-init applies a changed seed only if instance-id is new"
+    hint = (
+        "make the change in the guest, or set a new instance-id in seed.meta_data, which also "
+        "renews the SSH host keys and repeats runcmd"
+    )
+    return [Problem(vm.name, text, hint).text()]
 
 
 def installs(vm: Vm, observed: ObservedDisks, *, files: bool) -> bool:
