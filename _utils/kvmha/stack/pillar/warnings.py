@@ -24,6 +24,7 @@ from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.storage.multipath.warnings import path_warnings
 from kvmha.stack.vms.rules.open_ports import open_ports
+from kvmha.stack.vms.rules.seeds import inline_seeds
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _MAPPER = "/dev/mapper/"
@@ -39,7 +40,7 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
         *(fencing_loop, path_warnings, _aliases, _backups, _drbd, implied_pins, _too_large),
-        *(obstacle_warnings, _too_small),
+        *(obstacle_warnings, _too_small, inline_seeds),
     )
     return [problem for check in checks for problem in check(spec)]
 

@@ -47,6 +47,7 @@ from kvmha.stack.vms.files.tasks import tasks
 from kvmha.stack.vms.files.tasks.lock import unless_busy
 from kvmha.stack.vms.files.tasks.record import INSTALLATION
 from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.rules.seeds import fetched_seed
 
 _Planned = tuple[Plan, domain.Observed, tuple[domain_live.LiveChange, ...]]
 
@@ -217,6 +218,9 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
     if _is_deferred(minion, vm, observed):
         now = (change for change in plan.changes if change.address not in task_changes(vm))
         plan = replace(plan, changes=tuple(now))
+    if observed.disks.lacks_seed:
+        ignored = map(str, fetched_seed(vm, minion.read_text))
+        plan = replace(plan, advice=(*plan.advice, *ignored))
     if vm.cdrom and observed.mounted and not Path(vm.cdrom).exists():
         lost = f"the CD of {vm.name} is missing (hint: copy it to {vm.cdrom}, and deploy again)"
         plan = replace(plan, advice=(*plan.advice, lost))

@@ -163,6 +163,14 @@ def test_a_program_that_is_followed_fails_like_any_other():
         Runner().follow(["no-such-program"], print, timeout=120)
 
 
+def test_a_fetched_seed_is_checked_and_not_quoted(defined, pillar, monkeypatch):
+    monkeypatch.setattr("kvmha.stack.handlers.domain.secret_of", lambda *_: "password: verysecret")
+    pillar["vms"][0]["seed"] = {"user_data": "secret:web1"}
+    comment = defined(test=True)["comment"]
+    assert "seed.user_data of web1: cloud-init ignores it" in comment
+    assert "verysecret" not in comment
+
+
 def test_a_seed_is_a_disk_that_cloud_init_finds(defined, pillar, device, folder):
     pillar["vms"][0]["seed"] = {"user_data": "secret:web1", "network_config": "version: 2\n"}
     planned = defined(test=True)
