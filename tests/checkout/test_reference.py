@@ -82,6 +82,7 @@ def test_every_code_of_the_status_is_on_its_page():
         "observing/problems/fast_failover.py",
         "observing/problems/pinned.py",
         "observing/problems/placement_rules.py",
+        "observing/problems/time_zones.py",
         "operations/status/on_master.py",
         *("jobs/silence.py", "operations/vm/migration/starts.py"),
         *(

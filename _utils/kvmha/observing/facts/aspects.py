@@ -112,6 +112,7 @@ class Host:
     power_cuts: Mapping[str, int] = field(default_factory=dict)
     failed_migrations: Mapping[str, int] = field(default_factory=dict)
     failing_guests: Mapping[str, str] = field(default_factory=dict)
+    time_zone: str = ""  # its offsets from UTC
 
 
 @immutable

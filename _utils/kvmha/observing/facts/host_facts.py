@@ -34,6 +34,7 @@ class HostFacts(HostDisks):
     in_use: tuple[str, ...]  # sentences
     was_node: bool
     key: str = ""  # the fingerprint of the corosync key that it uses in this cluster
+    time_zone: str = ""  # its offsets from UTC
     leases: bool = False
     accepts_leases: bool = False  # libvirt has no lock manager, or the one that kvmha configures
     domains: tuple[str, ...] = ()  # those that run, or that libvirt starts at boot

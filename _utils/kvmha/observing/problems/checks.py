@@ -22,6 +22,7 @@ from kvmha.observing.facts.aspects import (
     Comparison,
     Examination,
     Failovers,
+    Host,
     MinionState,
     Storage,
 )
@@ -36,6 +37,7 @@ from kvmha.observing.problems import (
     placement_rules,
     settings,
     storage,
+    time_zones,
     vms,
 )
 from kvmha.observing.problems.status import Status, combined
@@ -175,6 +177,7 @@ def notes(
         *capacity.of_status(spec, status.snapshot),
         *_unproven(spec, status),
         *single_link(spec),
+        *time_zones.differing(spec, status.snapshot.each(Host)),
         *_locks_on_one_link(status),
         *guests.unchecked(spec, status.snapshot),
     )

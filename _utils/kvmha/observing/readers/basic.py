@@ -102,6 +102,7 @@ def host(_look: Look) -> Host:
         power_cuts=power_cuts(),
         failed_migrations=failed_migrations(),
         failing_guests=failing_guests.reasons(),
+        time_zone=host_host.time_zone(),
     )
 
 

@@ -34,6 +34,7 @@ def facts(spec: ClusterSpec) -> dict[str, Any]:
     return {
         "hostname": os.uname().nodename,
         "time": time.time(),
+        "time_zone": host.time_zone(),
         "kvm": Path("/dev/kvm").exists(),
         "memory": host.memory(),
         "huge_pages": host.memory("Hugetlb"),

@@ -11,7 +11,7 @@ from kvmha.core.values import duration
 from kvmha.model.cluster import ClusterSpec, Node
 from kvmha.observing.facts.host_facts import HostFacts
 from kvmha.observing.facts.snapshot import Snapshot
-from kvmha.observing.problems import capacity
+from kvmha.observing.problems import capacity, time_zones
 from kvmha.observing.problems.disks import check_disks, check_initiators, missing, spared
 from kvmha.observing.problems.grouping import grouped
 from kvmha.stack.corosync import validate_version as corosync_version
@@ -52,6 +52,7 @@ def notes(spec: ClusterSpec, hosts: Hosts, snapshot: Snapshot | None = None) -> 
         *(note for host in hosts.values() for note in host.notes),
         *grouped(of_paths, hosts),
         *_pending_disks(spec, hosts),
+        *texts(time_zones.differing(spec, hosts)),
         *texts(capacity.notes(spec, capacity.of_hosts(hosts), snapshot)),
     ]
 

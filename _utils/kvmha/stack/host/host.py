@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import socket
+import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -59,6 +60,13 @@ def memory(kind: str = "MemTotal") -> int:
     """
     known = values.pairs(files.read("/proc/meminfo") or "", ":")
     return int(known.get(kind, "0").split()[0]) * 1024
+
+
+def time_zone() -> str:
+    """Return the offsets from UTC that local time has in the coming year: ``+0100/+0200``."""
+    time.tzset()  # the zone may have changed since this process began
+    months = (time.localtime(time.time() + 30 * 86_400 * month) for month in range(12))
+    return "/".join(sorted({time.strftime("%z", it) for it in months}))
 
 
 def uptime() -> float:
