@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import takewhile
 
 from kvmha.core import xml_text
 from kvmha.core.errors import KvmhaError, Refused
@@ -16,7 +18,7 @@ from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
-from kvmha.stack.resources import retries
+from kvmha.stack.resources import placement, retries
 from kvmha.stack.resources.transition import migrations as transition_migrations
 from kvmha.stack.resources.transition import simulation, steering
 from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
@@ -93,8 +95,30 @@ def _refuse_return(here: NodeContext, steered: str, vms: tuple[str, ...], to: st
     after = crm_simulate.expected(simulation.simulate(here.runner, xml_text.text_of(root)))
     for vm in vms:
         if to not in after.get(vm_resource(vm), ()):
-            hint = f"change its prefer in the pillar; see salt-run kvmha.explain {vm}"
-            raise Refused(f"Pacemaker would move {vm} away from {to} again", hint=hint)
+            text = f"Pacemaker would move {vm} away from {to} again"
+            hint = f"salt-run kvmha.explain {vm}"
+            favoured = takewhile(lambda it: it != to, here.vm(vm).prefer)
+            back = next((it for it in favoured if it in after.get(vm_resource(vm), ())), "")
+            causes = "; ".join(_rules_against(here, vm, to, after))
+            # A preference weighs less than a rule, and counts only with little stickiness.
+            if causes := causes or (back and f"its prefer favours {back}"):
+                text, hint = f"{text}: {causes}", f"change that in the pillar; see {hint}"
+            raise Refused(text, hint=hint)
+
+
+def _rules_against(
+    here: NodeContext, vm: str, to: str, places: Mapping[str, Sequence[str]]
+) -> Iterator[str]:
+    """Describe the rules that ``vm`` would break on ``to``, with the others in ``places``."""
+    for wish in placement.wishes(here.cluster):
+        if vm in (wish.vm, wish.other):
+            other = wish.other if wish.vm == vm else wish.vm
+            is_beside = to in places.get(vm_resource(other), ())
+            if wish.why == "together" and not is_beside and places.get(vm_resource(other)):
+                yield f"placement.together keeps it with {other}"
+            elif wish.why != "together" and is_beside:
+                key = "its tier" if wish.why == "tier" else "placement.apart"
+                yield f"{key} keeps it apart from {other}"
 
 
 @looks
