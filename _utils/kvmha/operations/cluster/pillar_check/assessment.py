@@ -321,6 +321,9 @@ def _rest(spec: ClusterSpec) -> _Findings:
     if names := [vm.name for vm in spec.vms if _depends_on_hosts(spec, vm)]:
         text = "whether {} can migrate: a TPM must be created with " + TPM_NEEDS
         yield _Finding(_UNKNOWN, text, names)
+    if names := [vm.name for vm in spec.vms if _tags_on_linux_bridge(vm)]:
+        text = "whether {} can use a VLAN: a Linux bridge needs VLAN filtering and libvirt 11.0"
+        yield _Finding(_UNKNOWN, text, names)
     if spec.moves:
         text = "whether the hosts' CPUs, versions and SELinux allow each migration"
         yield _Finding(_UNKNOWN, text)
@@ -328,6 +331,10 @@ def _rest(spec: ClusterSpec) -> _Findings:
         yield _Finding(_UNKNOWN, "how cib and as_found change these findings")
     yield _Finding(_UNKNOWN, "whether the hosts have these devices, secrets and filesystem types")
     yield _Finding(_UNKNOWN, "which parts share a switch or a power feed")
+
+
+def _tags_on_linux_bridge(vm: Vm) -> bool:
+    return any(card.vlan and card.bridge and not card.openvswitch for card in vm.interfaces)
 
 
 def _depends_on_hosts(spec: ClusterSpec, vm: Vm) -> bool:

@@ -175,3 +175,10 @@ def test_an_ambiguous_value_is_refused(check, old, new, place):
 def test_a_time_of_day_is_no_base_60_number(check):
     answer = check(a=SITE, b="kvmha: {vm_backups: {hour: 22:00}}")
     assert answer["problems"] == answer["warnings"] == []
+
+
+@pytest.mark.parametrize("has_switch", [False, True])
+def test_a_vlan_on_a_linux_bridge_is_noted(check, has_switch):
+    card = f"{{bridge: br9, vlan: 20, openvswitch: {has_switch}}}"
+    answer = check(a=f"{SITE}    - {{name: tagged, memory: 1GiB, interfaces: [{card}]}}\n")
+    assert ("whether tagged can use a VLAN" in text(answer)) != has_switch
