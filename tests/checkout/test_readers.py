@@ -41,8 +41,9 @@ def test_only_the_readers_of_pillars_and_imports_name_another_encoding_than_utf8
 
 
 def test_yaml_is_loaded_only_within_limits():
-    """The first pillar reads back what it has written."""
+    """The first pillar reads back what it has written. A seed is only parsed, and never built."""
     assert files_with(YAML) == {
+        "stack/vms/domain/seed_formats.py",
         "stack/pillar/pillar_files.py",
         "model/schema/form_yaml.py",
         "operations/cluster/first_pillar/desired.py",

@@ -23,9 +23,9 @@ from kvmha.stack.resources import placement
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.storage.multipath.warnings import path_warnings
+from kvmha.stack.vms.domain.seed_formats import inline_seeds
 from kvmha.stack.vms.rules.identity import unstable_identities
 from kvmha.stack.vms.rules.open_ports import open_ports
-from kvmha.stack.vms.rules.seeds import inline_seeds
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
 _MAPPER = "/dev/mapper/"

@@ -32,6 +32,7 @@ from kvmha.stack.vms.domain import live as domain_live
 from kvmha.stack.vms.domain.desired_installer import task_changes
 from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.domain.identity import identified
+from kvmha.stack.vms.domain.seed_formats import fetched_seed
 from kvmha.stack.vms.domain.tpm_migration import advice as tpm_advice
 from kvmha.stack.vms.files import (
     catalogues,
@@ -47,7 +48,6 @@ from kvmha.stack.vms.files.tasks import tasks
 from kvmha.stack.vms.files.tasks.lock import unless_busy
 from kvmha.stack.vms.files.tasks.record import INSTALLATION
 from kvmha.stack.vms.libvirt.client import Libvirt
-from kvmha.stack.vms.rules.seeds import fetched_seed
 
 _Planned = tuple[Plan, domain.Observed, tuple[domain_live.LiveChange, ...]]
 

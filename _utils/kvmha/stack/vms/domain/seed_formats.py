@@ -14,8 +14,8 @@ from kvmha.core.errors import Problem
 from kvmha.core.secrets import REFERENCE
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
-from kvmha.stack.pillar.format_yaml import SafeLoader
 
+_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _FETCHED = (REFERENCE, "salt://")
 _CLOUD_CONFIG = re.compile(r"\s*#cloud-config[ \t\r]*(\n|\Z)", re.IGNORECASE)
 # Also the scripts of cloudbase-init, and JSON or XML for other programs.
@@ -55,7 +55,7 @@ def _check(place: str, key: str, text: str) -> Iterator[Problem]:
 def _yaml_fault(text: str) -> tuple[str, str] | None:
     """Return the reason and a hint if ``text`` is neither empty nor a YAML mapping."""
     try:
-        nodes = [it for it in yaml.parse(text, SafeLoader) if isinstance(it, yaml.NodeEvent)]
+        nodes = [it for it in yaml.parse(text, _LOADER) if isinstance(it, yaml.NodeEvent)]
     except (yaml.YAMLError, UnicodeError):
         return "it is not valid YAML", "check its indentation and quotes"
     if nodes and not isinstance(nodes[0], yaml.MappingStartEvent):
