@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable
 from typing import Any
 
-from kvmha.core.values import MS_PER, POWERS
+from kvmha.core.values import POWERS, TYPED_MS_PER
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rules import Rule
 from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
@@ -20,6 +20,7 @@ All keys belong under the top-level key `kvmha`. An omitted or empty key takes i
 Check a file with `salt-run kvmha.validate_pillar FILE` before you deploy it;
 [Validation rules](rules.md) lists the checks that involve several keys. The example after each
 table shows the syntax of its keys, and is not necessarily a valid combination.
+A list of one name, address or path needs no brackets.
 
 Durations and sizes consist of a number and a case-insensitive unit:
 
@@ -79,13 +80,14 @@ def heading(cls: type) -> str:
 def _units() -> str:
     """Return the units that are taken as a list: those of one length, or size, together."""
     same: dict[float, list[str]] = {}
-    for unit, length in MS_PER.items():
+    for unit, length in TYPED_MS_PER.items():
         same.setdefault(length, []).append(f"`{unit}`")
     durations = ", ".join(" or ".join(units) for units in same.values())
     sizes = ", ".join(f"`{power}`" for power in POWERS)
     return (
-        f"* durations: {durations};\n"
-        f"* sizes: `B`, {sizes}, in powers of 1024; `16G`, `16GB` and `16GiB` are equal."
+        f"* durations: {durations}; terms add up, as in `1h30m`;\n"
+        f"* sizes: `B`, {sizes}, in powers of 1024; `16G`, `16GB`, `16Gi` and `16GiB` are equal;\n"
+        "* sizes per second: a size, with or without `/s`. Bits, such as `100Mb`, are refused."
     )
 
 

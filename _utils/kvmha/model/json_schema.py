@@ -10,9 +10,16 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from kvmha.core.values import MS_PER
+from kvmha.core.values import TYPED_MS_PER
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
+from kvmha.model.schema.fields import (
+    Meta,
+    class_of,
+    classes_of,
+    default_of,
+    fields_of,
+    takes_one_item,
+)
 from kvmha.model.schema.written import is_list, limits, summary, written
 
 Schema = dict[str, Any]
@@ -20,7 +27,9 @@ Schema = dict[str, Any]
 _EMPTY = "empty"
 _SCALAR: Schema = {"type": ["string", "number", "boolean"]}
 _OCTET = r"(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)"
-_NUMBER = r"(?=.*[1-9])\d{1,15}(\.\d{1,9})? *"  # not zero
+_NOT_ZERO = "(?=.*[1-9])"
+_NUMBER = r"\d{1,15}(\.\d{1,9})? *"
+_SIZE = _NOT_ZERO + _NUMBER + "([kKmMgGtTpP][iI]?[bB]?|[iI]?[bB])"
 
 
 def json_schema(cls: type = ClusterSpec) -> Schema:
@@ -115,7 +124,8 @@ def _value(meta: Meta) -> Schema:
         schema |= {"type": ["string", "integer"], "minimum": bare[0], "maximum": bare[-1]}
     if not is_list(meta):
         return schema
-    return {"type": "array", "items": schema} | ({"minItems": 1} if meta.required else {})
+    items = {"type": "array", "items": schema} | ({"minItems": 1} if meta.required else {})
+    return {"anyOf": [items, schema]} if takes_one_item(meta) else items
 
 
 def _reference(cls: type | None) -> Schema:
@@ -141,6 +151,11 @@ def _integer(meta: Meta) -> Schema:
     return schema | {name: bound for name, bound in bounds.items() if bound is not None}
 
 
+def _hour(meta: Meta) -> Schema:
+    in_base_60 = {"type": "integer", "multipleOf": 60, "minimum": 60, "maximum": 23 * 60}
+    return {"anyOf": [_integer(meta), _pattern(r"([01]?\d|2[0-3]):00")(meta), in_base_60]}
+
+
 def _boolean(_meta: Meta) -> Schema:
     # YAML 1.2, which editors speak, reads `yes` as text; so does 1.1 in quotes.
     spellings = _any_case("true", "yes", "on", "y", "false", "no", "off", "n")
@@ -157,9 +172,11 @@ _SHAPES: dict[str, Callable[[Meta], Schema]] = {
     "word": lambda _meta: _SCALAR,
     "name": _pattern("[A-Za-z0-9_][A-Za-z0-9_.-]*"),
     "integer": _integer,
+    "hour": _hour,
     "boolean": _boolean,
-    "duration": _pattern(_NUMBER + f"({_any_case(*MS_PER)})"),
-    "size": _pattern(_NUMBER + r"([kKmMgGtTpP]([iI]?[bB])?|[iI]?[bB])"),
+    "duration": _pattern(f"{_NOT_ZERO}({_NUMBER}({_any_case(*TYPED_MS_PER)}) *)+"),
+    "size": _pattern(_SIZE),
+    "rate": _pattern(f"{_SIZE} *(/s|/sec|ps)?"),
     "address": _pattern(rf"({_OCTET}(\.{_OCTET}){{3}}|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*(%.+)?)"),
     "path": _pattern(r"(?!.*/\.\.(/|$))/[^\s;]*"),
     "device": _pattern(r"(?!.*/\.\.(/|$))/[^\s;]*"),

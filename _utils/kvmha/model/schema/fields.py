@@ -12,7 +12,10 @@ from typing import Any
 from kvmha.core.immutable import immutable
 
 # Kinds whose values cannot be passwords, so that messages may quote them.
-_QUOTABLE_KINDS = ("name", "integer", "boolean", "duration", "size", "address", "path", "device")
+_QUOTABLE_KINDS = (
+    *("integer", "hour", "duration", "size", "rate"),
+    *("name", "boolean", "address", "path", "device"),
+)
 
 Scalar = str | int | bool
 
@@ -27,9 +30,9 @@ class Meta:
     """The metadata of one pillar key, for the loader, the schema and the reference page.
 
     ``kind`` is one of text, name, word (any text, number or boolean, kept as text), integer,
-    boolean, duration (kept as ``timedelta``), size (kept as bytes), address, path, device, scalars
-    (a free mapping of scalars), nvsets (such a mapping, or a list of sets of name-value pairs),
-    permission (see ``permission``) or object.
+    boolean, duration (kept as ``timedelta``), size (kept as bytes), rate (bytes per second),
+    hour (22 or 22:00), address, path, device, scalars (a free mapping of scalars), nvsets (such a
+    mapping, or a list of sets of name-value pairs), permission (see ``permission``) or object.
 
     * ``many``: the value is a list of that kind.
     * ``of``: the dataclass of an object, or its name if the class is recursive.
@@ -38,6 +41,7 @@ class Meta:
     * ``blank``: an empty string is a value, and does not mean unset.
     * ``key``: the path in corosync.conf, if not the field's name (see ``stack.corosync.keys``).
     * ``lines``: the value may have several lines, as may any value that goes into XML.
+    * ``one_line``: a value for XML has only one line; a line break at its end is dropped.
     * ``reloadable``: a running corosync applies a change at a reload.
     * ``step``: a size is rounded up to a multiple of this.
     * ``former_default``: an earlier release's default, which its saved forms still contain.
@@ -59,6 +63,7 @@ class Meta:
     blank: bool = False
     key: str = ""
     lines: bool = False
+    one_line: bool = False
     reloadable: bool = False
     step: int = 1
     former_default: Any = None
@@ -96,6 +101,11 @@ def part(doc: str, cls: type, xml: str = "", only: tuple[str, ...] = ()) -> Any:
 def parts(doc: str, cls: type | str, xml: str = "", only: tuple[str, ...] = ()) -> Any:
     """Return a field for a list of objects, empty by default."""
     return field("object", doc, of=cls, xml=xml, only=only, many=True, default=())
+
+
+def takes_one_item(meta: Meta) -> bool:
+    """Return True if this list may be written as its only item: ``to: ops@example.com``."""
+    return meta.many and meta.kind in ("text", "name", "address", "path", "device")
 
 
 def class_of(meta: Meta) -> type | None:

@@ -20,6 +20,12 @@ MASK = "**********"
 UNQUOTED = "UNQUOTED"
 # A number with a unit whose point may separate thousands: 8.192MiB.
 THOUSANDS = re.compile(r"\s*[1-9]\d{0,2}\.\d{3}\s*([A-Za-z])")
+_COMMA = re.compile(r"\d,(\d+)")
+_MONTHS = re.compile(r"\d\s*(mo|y)", re.IGNORECASE)
+_PER_SECOND = re.compile(r"\s*(/s(ec)?|(?<=B)ps)\s*\Z")
+_BITS = re.compile(r"\s*(\d{1,15}(?:\.\d{1,9})?)\s*([kKmMgG])i?(b|[bB]its?|bps)\s*\Z")
+_TIME_OF_DAY = re.compile(r"\s*([01]?\d|2[0-3]):([0-5]\d)\s*\Z")
+_BASE_60 = range(60, 24 * 60)  # YAML reads 1:00 to 23:59 as these numbers
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 _ATTRIBUTE = re.compile(r"(\{[^{}\s]+\})?[A-Za-z_][\w.-]*\Z")
 _NOT_XML = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
@@ -163,6 +169,8 @@ def _read_word(value: Any, meta: Meta) -> str:
     text = _check_xml_characters(str(value))
     if not (meta.xml or meta.lines):
         text = one_line(text.strip())
+    if meta.one_line and "\n" in (text := text.rstrip("\r\n")):
+        raise Unreadable("contains a line break", "type it on one line", "HIDDEN_CHARACTER")
     if ":" in meta.xml and text.count(":") not in (1, 2):
         raise Unreadable("is not a valid agent name", example(meta), "BAD_AGENT")
     return text
@@ -218,6 +226,21 @@ def _read_integer(value: Any, meta: Meta) -> int:
     return _within(int(str(value).strip().partition(".")[0]), meta)
 
 
+def _read_hour(value: Any, meta: Meta) -> int:
+    if isinstance(value, str) and (time := _TIME_OF_DAY.match(value)):
+        hour, minute = int(time[1]), int(time[2])
+    elif isinstance(value, int) and value in _BASE_60:
+        hour, minute = divmod(value, 60)
+        if value % 100 == 0:
+            message = f"is ambiguous: YAML reads {hour}:{minute:02} and {value:04} alike"
+            raise Unreadable(message, f"write {hour} or {value // 100}")
+    else:
+        return _read_integer(value, meta)
+    if minute:
+        raise Unreadable(f"{hour}:{minute:02} is not a whole hour", f"write {hour}")
+    return hour
+
+
 def _read_boolean(value: Any, meta: Meta) -> bool:
     try:
         return values.boolean(value)
@@ -236,11 +259,24 @@ def _read_duration(value: Any, meta: Meta) -> timedelta:
         hint = _unit_hint(text.strip(), meta) or example(meta)
         raise Unreadable(f"{text!r} has no unit", hint, "BAD_DURATION") from None
     except ValueError:
+        _refuse_comma(value, "BAD_DURATION")
+        if isinstance(value, str) and _MONTHS.search(value):
+            message = f"{value!r} is not exact, because months and years differ in length"
+            raise Unreadable(message, "write 30d or 365d for each", "BAD_DURATION") from None
         message = f"expected a duration, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_DURATION") from None
     if not time and meta.minimum != values.ZERO:
         raise Unreadable(f"{value!r} is not a positive duration", example(meta), "OUT_OF_RANGE")
     return _within(time, meta, values.duration)
+
+
+def _refuse_comma(value: Any, code: str) -> None:
+    """Raise Unreadable for a number with a comma, which may be decimal or separate thousands."""
+    if isinstance(value, str) and (comma := _COMMA.search(value)):
+        hint = f"write {value.replace('.', '').replace(',', '.')}"
+        if len(comma[1]) == len("000"):
+            hint = f"if it separates thousands, write {value.replace(',', '')}; else use a point"
+        raise Unreadable(f"{value!r} has a comma in its number", hint, code)
 
 
 def _unit_hint(number: str, meta: Meta) -> str:
@@ -271,6 +307,7 @@ def _read_size(value: Any, meta: Meta) -> int:
     try:
         size = values.size_bytes(value)
     except ValueError:
+        _refuse_comma(value, "BAD_SIZE")
         message = f"expected a size with a unit, found {described(value, meta)}"
         raise Unreadable(message, example(meta), "BAD_SIZE") from None
     if size <= 0:
@@ -280,6 +317,17 @@ def _read_size(value: Any, meta: Meta) -> int:
         hint = f"if the point separates thousands, write {value.replace('.', '')}"
         raise Unreadable(f"{value!r} is not a whole number of KiB", hint, "BAD_SIZE")
     return _within(values.rounded_up(size, meta.step), meta)
+
+
+def _read_rate(value: Any, meta: Meta) -> int:
+    amount = _PER_SECOND.sub("", value) if isinstance(value, str) else value
+    if isinstance(amount, str) and (bits := _BITS.match(amount)):
+        number, power = bits[1], bits[2].upper()
+        count = float(number) * 1000 ** (values.POWERS.index(power) + 1) / 8
+        size = f"{count / values.MIB:.0f}MiB" if count >= values.MIB else f"{count:.0f}B"
+        hint = f"for bits, write {size}; for bytes, write {number}{power}iB"
+        raise Unreadable(f"{value!r} looks like bits, but a rate counts bytes", hint, "BAD_SIZE")
+    return _read_size(amount, meta)
 
 
 def _read_address(value: Any, meta: Meta) -> str:
@@ -302,6 +350,13 @@ def _read_path(value: Any, meta: Meta) -> str:
     return re.sub(r"/(\.?/)+", "/", f"{text}/").rstrip("/") or "/"
 
 
+def comma_hint(key: Any) -> str:
+    """Return the hint for a ``key`` without a value: YAML reads ``{a: b, c}`` as two keys."""
+    is_number = str(key)[:1].isdigit()
+    cure = "write numbers without a comma" if is_number else "put the whole value in quotes"
+    return f"in braces, a comma ends a value: {cure}"
+
+
 def _read_scalars(value: Any, meta: Meta) -> dict[str, str | int | bool]:
     if not isinstance(value, Mapping):
         raise Unreadable(f"expected a mapping, found {described(value)}", example(meta))
@@ -312,7 +367,7 @@ def _read_scalars(value: Any, meta: Meta) -> dict[str, str | int | bool]:
         if not isinstance(item, (str, int)):
             hint = example(meta) if _is_compound(item) else _QUOTES
             message = f"{key} must be a string, number or boolean, not {described(item)}"
-            raise Unreadable(message, hint)
+            raise Unreadable(message, f"set a value; {comma_hint(key)}" if item is None else hint)
         if not isinstance(key, (str, int)) or isinstance(key, bool):
             raise Unreadable(f"the key {key} is not a string", _QUOTES)
         if meta.xml.endswith(("@*", "*#")) and not _ATTRIBUTE.match(str(key)):
@@ -359,9 +414,11 @@ _READERS: dict[str, Callable[[Any, Meta], Any]] = {
     "name": _read_name,
     "word": _read_word,
     "integer": _read_integer,
+    "hour": _read_hour,
     "boolean": _read_boolean,
     "duration": _read_duration,
     "size": _read_size,
+    "rate": _read_rate,
     "address": _read_address,
     "path": _read_path,
     "device": _read_path,

@@ -51,10 +51,12 @@ def _problem(node: Any, path: str) -> Problem | None:
     place = _MERGED.sub("", path).removeprefix(f"{KEY}.")
     meta = field_at(place, ClusterSpec)
     if not is_number:
-        if meta is None or meta.kind not in ("size", "duration"):
+        if meta is None or meta.kind not in ("size", "rate", "duration"):
             return None
         hint = "remove the point if it separates thousands, or use a smaller unit"
         return Problem(place, "is read with a decimal point", hint, "REREAD")
+    if meta and meta.kind == "hour":
+        return None
     if meta and _is_text(meta):
         message = "is read as a number, and loses its spelling"
         return Problem(place, message, _QUOTES, kinds.UNQUOTED)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import multiprocessing
 import socket
@@ -17,7 +18,7 @@ from kvmha.model.notifications import Notifications
 from kvmha.stack.history import caller
 from kvmha.stack.history.entry import Entry
 from kvmha.stack.history.query import Query
-from kvmha.stack.history.recording import on_host
+from kvmha.stack.history.recording import harmless, on_host
 from kvmha.stack.history.store import Batch, Store
 from kvmha.stack.notifications.desired import SETTINGS, Settings
 from kvmha.stack.notifications.format_message import Message
@@ -35,7 +36,7 @@ def event(text, days=0.0, vm="web1", kind="vm_failed", **more):
 
 
 def texts(store, *vms):
-    return [it.text for it in Query(vms).select(store.entries())]
+    return [it.text for it in Query(vms).select(*store.by_log())]
 
 
 def keep(root):
@@ -82,6 +83,19 @@ def test_an_entry_after_the_clock_went_back_is_copied(store, monkeypatch):
     assert len(store.following(origin, end, 5).lines) == 1
 
 
+def test_commands_keep_their_order_when_the_clock_is_set_back(store, tmp_path):
+    def begin(text, hours_ago):
+        store.add(event(text, hours_ago / 24, kind="command", outcome="begun"))
+
+    begin("backup", 5)
+    store.add(event("failure", 4 / 24))
+    for text, hours_ago in (("move", 1.1), ("stop", 1), ("start", 3)):
+        begin(text, hours_ago)
+    store.add(event("noticed late", 6 / 24))
+    listed = [it.text for it in read(Query(), tmp_path)]
+    assert listed == ["noticed late", "backup", "failure", "move", "stop", "start"]
+
+
 def test_a_flapping_vm_pushes_out_only_its_own_oldest_failures(store):
     others = [event("db", 360, "db1"), event("backup", 300, kind="backup")]
     store.add(event("expired", 400, "db1"), *others)
@@ -98,6 +112,17 @@ def test_a_disk_that_cannot_be_written_loses_no_entry(store, tmp_path):
     with on_host("command", "start", root=tmp_path):
         pass
     assert [it.outcome for it in read(Query(), tmp_path)] == ["done"]
+
+
+def test_a_full_disk_is_named_with_a_next_step(tmp_path, monkeypatch, caplog):
+    def full(*_):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    store = Store.of_master(str(tmp_path), "alpha")
+    store.add(event("one"))
+    monkeypatch.setattr("os.fsync", full)
+    harmless(lambda: store.add(event("two")))
+    assert f"df -h {store.folder};" in caplog.text and "Errno" not in caplog.text
 
 
 def test_a_store_that_hangs_does_not_stop_a_command(store, tmp_path, monkeypatch):

@@ -32,6 +32,7 @@ from kvmha.stack.vms.domain import live as domain_live
 from kvmha.stack.vms.domain.desired_installer import task_changes
 from kvmha.stack.vms.domain.format_image import Image
 from kvmha.stack.vms.domain.identity import identified
+from kvmha.stack.vms.domain.seed_formats import fetched_seed
 from kvmha.stack.vms.domain.tpm_migration import advice as tpm_advice
 from kvmha.stack.vms.files import (
     catalogues,
@@ -217,6 +218,9 @@ def _plan(runner: Runner, minion: Minion, cluster: ClusterSpec, vm: Vm, live: bo
     if _is_deferred(minion, vm, observed):
         now = (change for change in plan.changes if change.address not in task_changes(vm))
         plan = replace(plan, changes=tuple(now))
+    if observed.disks.lacks_seed:
+        ignored = map(str, fetched_seed(vm, minion.read_text))
+        plan = replace(plan, advice=(*plan.advice, *ignored))
     if vm.cdrom and observed.mounted and not Path(vm.cdrom).exists():
         lost = f"the CD of {vm.name} is missing (hint: copy it to {vm.cdrom}, and deploy again)"
         plan = replace(plan, advice=(*plan.advice, lost))
