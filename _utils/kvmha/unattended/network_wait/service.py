@@ -34,9 +34,9 @@ from kvmha.stack.corosync.desired_network_wait import ANNOUNCED_WAIT
 from kvmha.stack.services import fast_failover_settings
 from kvmha.stack.services.fast_failover_settings import Settings
 from kvmha.unattended import systemd
-from kvmha.unattended.network_wait.fast_failover.coordinator import FastFailover
 from kvmha.unattended.network_wait import guard, ring
 from kvmha.unattended.network_wait.decision import Decision, Report, decide
+from kvmha.unattended.network_wait.fast_failover.coordinator import FastFailover
 from kvmha.unattended.network_wait.pings import MISSES, Pings
 from kvmha.unattended.network_wait.reports import Exchange
 from kvmha.unattended.network_wait.ring import Member, Ring, Token

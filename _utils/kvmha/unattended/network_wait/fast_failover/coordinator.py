@@ -13,11 +13,11 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.values import SECOND, ZERO
 from kvmha.core.wait import pause
 from kvmha.stack.services.fast_failover_settings import Settings
+from kvmha.unattended.network_wait.decision import Report
 from kvmha.unattended.network_wait.fast_failover import deaths, requests
 from kvmha.unattended.network_wait.fast_failover.fencing import Fencing
 from kvmha.unattended.network_wait.fast_failover.guests import Guests
 from kvmha.unattended.network_wait.fast_failover.readiness import Readiness
-from kvmha.unattended.network_wait.decision import Report
 from kvmha.unattended.network_wait.guard import Sbd
 from kvmha.unattended.network_wait.reports import Exchange
 

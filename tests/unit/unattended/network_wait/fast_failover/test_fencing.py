@@ -14,9 +14,9 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.wait import eventually
 from kvmha.stack.agents import scripts
 from kvmha.stack.disks import blockdev, reservations
+from kvmha.unattended.network_wait.decision import Report
 from kvmha.unattended.network_wait.fast_failover import deaths, requests
 from kvmha.unattended.network_wait.fast_failover.fencing import Fencing
-from kvmha.unattended.network_wait.decision import Report
 from kvmha.unattended.network_wait.reports import Exchange
 from tests.unit.unattended.network_wait.fast_failover.standin_array import NODE_IDS, Array, settings
 

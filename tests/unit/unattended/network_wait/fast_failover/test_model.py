@@ -22,8 +22,8 @@ from typing import NamedTuple
 
 import pytest
 
-from kvmha.unattended.network_wait.fast_failover import deaths
 from kvmha.unattended.network_wait.decision import Report
+from kvmha.unattended.network_wait.fast_failover import deaths
 from kvmha.unattended.network_wait.reports import Sector, View
 
 LUNS = (0, 1)

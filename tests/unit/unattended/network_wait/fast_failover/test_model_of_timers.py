@@ -20,8 +20,8 @@ import pytest
 
 from kvmha.core.values import SECOND, ZERO
 from kvmha.stack.corosync.desired_network_wait import short_consensus
-from kvmha.unattended.network_wait.fast_failover import deaths
 from kvmha.unattended.network_wait.decision import Report
+from kvmha.unattended.network_wait.fast_failover import deaths
 from kvmha.unattended.network_wait.reports import Sector, View
 
 # In seconds. sbd needs NOTICE to learn that the quorum is lost. No counter goes beyond LONG_AGO.
