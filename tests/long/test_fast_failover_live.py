@@ -78,7 +78,9 @@ def cut_off_wholly(story, host):
 
 
 def paths_with_keys(story, lun="vmstore"):
-    return fast.keys(story, lun) == sorted(2 * [node["id"] for node in story.spec["nodes"]])
+    """The key of an earlier iSCSI session stays until its host boots."""
+    keys = fast.keys(story, lun)
+    return all(keys.count(node["id"]) >= len(array.ADDRESSES) for node in story.spec["nodes"])
 
 
 def test_each_path_has_a_key_and_nothing_is_reserved(story):
@@ -186,7 +188,7 @@ def test_a_short_loss_of_network_and_san_by_all_hosts_costs_a_pause(story):
 
 
 @pytest.mark.disrupts(hosts=2)
-def test_a_host_that_reboots_during_an_outage_is_left_to_sbd(story):
+def test_a_host_that_reboots_during_an_outage_is_not_shut_out(story):
     with host_of_the_guest(story) as host:
         began = time.time()
         cut_all(story)
@@ -195,7 +197,7 @@ def test_a_host_that_reboots_during_an_outage_is_left_to_sbd(story):
         pause(10)
         story.lab.on(host)
         story.lab.heal()
-        assert not fast.phases(story, host, VM, began).by_reservation
+    assert not fast.logged(story, fast.others(story, host), began, "count as dead")
 
 
 @pytest.mark.parametrize("forgetting", [False, True])
