@@ -66,13 +66,17 @@ def deploy(
     if test:
         from kvmha.operations.deployment.planner import with_vm_hosts
 
-        answer = answer_of(__opts__, with_vm_hosts, pillar, minion, allow=allow)
+        answer = answer_of(
+            __opts__, with_vm_hosts, pillar, minion, applies_pillar=True, allow=allow
+        )
         report = plans_report.of_preview(answer, seconds=time.monotonic() - began)
         return exit_status(__context__, report["result"]) | report | {"versions": versions}
     if attendant.current().can_be_asked:
         from kvmha.operations.deployment.question import ask
 
-        answer = answer_of(__opts__, ask, pillar, minion, allow=allow, details=details)
+        answer = answer_of(
+            __opts__, ask, pillar, minion, applies_pillar=True, allow=allow, details=details
+        )
         allow = answer.pop("allow", allow)
         if "problems" in answer or (answer and is_for_people(__opts__, "deploy")):
             return exit_status(__context__, "problems" not in answer) | answer
@@ -121,7 +125,9 @@ def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) ->
     from kvmha.operations.plans import preview
 
     skips = function == "plan"
-    answer = answer_of(__opts__, planner.plan, pillar, minion, allow=allow, skip_dead=skips)
+    answer = answer_of(
+        __opts__, planner.plan, pillar, minion, applies_pillar=True, allow=allow, skip_dead=skips
+    )
     status = exit_status(__context__, answer.get("result", False))
     is_text = "plan" in answer and is_for_people(__opts__, function)
     return status | ({"plan": preview.text(answer, details=details)} if is_text else answer)
@@ -245,7 +251,16 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         shown = (survey.listing, survey.text)
         return view(__opts__, __context__, "adopt_vm", shown, minion, **options)
     options |= {"live": live, "confirm": confirm, "test": test}
-    state = answer_of(__opts__, as_state.as_state, None, minion, vm=name, allow=allow, **options)
+    state = answer_of(
+        __opts__,
+        as_state.as_state,
+        None,
+        minion,
+        applies_pillar=True,
+        vm=name,
+        allow=allow,
+        **options,
+    )
     if "problems" in state:
         return exit_status(__context__, False) | state
     _print(state["comment"])
@@ -326,7 +341,7 @@ def support(
         target = own_path(__opts__, str(path))
         facts = answer_of(__opts__, status_master.support, pillar, minion, silent=silent)
         if "nodes" in facts:
-            plan_ = answer_of(__opts__, planner.plan, pillar, minion)
+            plan_ = answer_of(__opts__, planner.plan, pillar, minion, applies_pillar=True)
             facts["plan"] = (
                 preview.text(plan_, details=True)
                 if "plan" in plan_

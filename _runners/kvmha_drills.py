@@ -47,7 +47,7 @@ def acceptance_test(
     from kvmha.operations.acceptance import page
 
     options: dict[str, Any] = {"confirm": confirm, "test": test, "allow": allow, "again": again}
-    answer = answer_of(__opts__, acceptance.apply, None, minion, **options)
+    answer = answer_of(__opts__, acceptance.apply, None, minion, applies_pillar=True, **options)
     status = exit_status(__context__, "changes" in answer or answer.get("verdict") == "passed")
     if "problems" in answer or not is_for_people(__opts__, "acceptance_test"):
         return status | answer

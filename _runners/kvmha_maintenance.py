@@ -217,7 +217,7 @@ def rotate_key(
     from kvmha.operations.cluster.key_rotation import on_master as key_rotation
 
     options = {"live": live, "allow": allow, "confirm": confirm}
-    return _job("rotate_key", key_rotation.apply, minion, test=test, **options)
+    return _job("rotate_key", key_rotation.apply, minion, applies_pillar=True, test=test, **options)
 
 
 @typed
@@ -239,7 +239,9 @@ def take_over(confirm: str = "", test: bool = False, minion: str = "") -> dict[s
     """
     from kvmha.operations.cluster.takeover import on_master as takeover
 
-    return _job("take_over", takeover.apply, minion, test=test, confirm=confirm)
+    return _job(
+        "take_over", takeover.apply, minion, applies_pillar=True, test=test, confirm=confirm
+    )
 
 
 @typed
@@ -273,7 +275,9 @@ def delete_disks(
         hint = "name each VM: selectors match only VMs that are still in the cluster"
         raise KvmhaError("kvmha.delete_disks takes no selector", hint=hint)
     options = {"vms": names_in(name), "allow": allow, "confirm": confirm}
-    return _job("delete_disks", vm_deletion.apply, minion, test=test, **options)
+    return _job(
+        "delete_disks", vm_deletion.apply, minion, applies_pillar=True, test=test, **options
+    )
 
 
 def _job(

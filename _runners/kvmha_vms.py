@@ -199,7 +199,14 @@ def rename_vm(
     from kvmha.operations.vm.rename import on_master as vm_rename
 
     return _job(
-        "rename_vm", vm_rename.apply, minion, vm=name, allow=allow, confirm=confirm, test=test
+        "rename_vm",
+        vm_rename.apply,
+        minion,
+        applies_pillar=True,
+        vm=name,
+        allow=allow,
+        confirm=confirm,
+        test=test,
     )
 
 

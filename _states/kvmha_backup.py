@@ -3,11 +3,11 @@
 from typing import Any
 
 from kvmha.jobs import excuses
+from kvmha.jobs.deployed import note_deployment
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.states import user_errors
 from kvmha.operations.config_backup import on_master as config_backup
-from kvmha.operations.status import drift
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -36,6 +36,6 @@ def taken(name: str, deployed: bool = False) -> dict[str, Any]:
     reason = f"{'after' if deployed else 'before'} a deployment"
     plan = master.call(config_backup.around_change, reason=reason)
     if deployed:
-        master.call(drift.note_deployment)
+        master.call(note_deployment)
         master.call(excuses.end)
     return result | {"comment": "\n".join(plan.notes), "plan": plan.to_dict()}

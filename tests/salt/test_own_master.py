@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 import salt.version
 
+from kvmha.jobs.backup_store import Store
 from kvmha.jobs.salt_adapter.seal import Keys
-from kvmha.operations.config_backup.store import Store
 from kvmha.stack.corosync import desired, format_conf
 from kvmha.stack.pillar import load
 from tests.salt.own_master import NODE, Site, free_port

@@ -136,9 +136,8 @@ def test_a_pillar_file_that_salt_cannot_read_is_one_error_of_each_runner(salt):
             shown = salt.run("salt-run", f"kvmha.{command[0]}", *command[1:])
             output = shown.stdout + shown.stderr
             assert shown.returncode == 1
-            assert (
-                f"Salt cannot read {path} (hint: salt-run kvmha.validate_pillar {path})" in output
-            )
+            hint = f"(hint: salt-run kvmha.validate_pillar {path})"
+            assert f"Salt cannot read {path}:3:11 {hint}" in output
             assert output.count(str(path)) == 2, "it is told once"
             assert "Traceback" not in output and "hunter2" not in output
         assert f"{path}:3:" in salt.run("salt-run", "kvmha.validate_pillar", str(path)).stdout

@@ -44,7 +44,8 @@ def execute(world: SimulatedWorld, opts: dict[str, Any], command: str) -> Outcom
                 return _deploy(world, opts, **kwargs)
         (runner,) = (module for module in map(salt_module, _RUNNERS) if hasattr(module, name))
         vars(runner).update(__opts__=opts, __context__={})
-        master = Master(opts, {"kvmha": world.document}, simulation=world)
+        pillar = {"kvmha": world.document, "_errors": world.unrendered}
+        master = Master(opts, pillar, source=kwargs.get("minion", ""), simulation=world)
         with patch.object(Master, "load", lambda *_, **__: master):
             answer = getattr(runner, name)(*args, **kwargs)
         if "comment" in answer:  # in the form of a state's result

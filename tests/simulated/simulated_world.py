@@ -21,13 +21,13 @@ from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.wait import eventually
 from kvmha.jobs import lock as jobs_lock
+from kvmha.jobs.backup_store import Store
 from kvmha.jobs.salt_adapter.modules import refuse_unconfirmed
 from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.jobs.salt_adapter.waiting import WORKING, Replies
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.facts.snapshot import ObservedNode
 from kvmha.observing.readers import on_node as readers
-from kvmha.operations.config_backup.store import Store
 from kvmha.operations.steps.node_plan import survey
 from kvmha.operations.vm.listing import on_node as listing
 from kvmha.stack import node_calls
@@ -35,7 +35,7 @@ from kvmha.stack.handlers.corosync import Conf
 from kvmha.stack.handlers.domain import Domain
 from kvmha.stack.migration import on_node as migration
 from kvmha.stack.pillar.document import digest as digest_of
-from kvmha.stack.pillar.document import own_document
+from kvmha.stack.pillar.document import own_document, with_deployed
 from kvmha.stack.vms.files.tasks import lock
 from tests.simulated import call_log, real_modules
 from tests.simulated.cluster_model import Cluster, Violation
@@ -125,6 +125,7 @@ class SimulatedWorld:
     keys: Keys
     kill_after: int | None = None
     steps: list[str] = field(default_factory=list)
+    unrendered: list[str] = field(default_factory=list)  # Salt's errors in the master's pillar
     lag: dict[str, float] = field(default_factory=dict)  # seconds by which a minion replies late
 
     def __post_init__(self) -> None:
@@ -204,9 +205,14 @@ class SimulatedWorld:
             self.pillars[name] = fresh
         if function in ("saltutil.refresh_pillar", "test.ping"):
             return {"ret": True, "retcode": 0}
-        if kwargs.get("spec") and self.pillars[name]["kvmha"] != self.document:
-            self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does
-        pillar = _as_the_job_sees(self.pillars[name], function, kwargs)
+        if sealed := kwargs.get("deployed", {}).get(name):  # as ``kvmha_job`` does
+            document = self.keys.unseal_order(sealed)
+            pillar = with_deployed(self.pillars[name], document, kwargs["spec"])
+            kwargs = kwargs | {"deployed": None}  # it differs in each call
+        else:
+            if kwargs.get("spec") and self.pillars[name]["kvmha"] != self.document:
+                self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does
+            pillar = _as_the_job_sees(self.pillars[name], function, kwargs)
         node = Minion(self.cluster, self.cluster.hosts[name], pillar, fresh, self.keys)
         if call_log.is_changing(function):
             return _answer(node, function, kwargs)

@@ -158,6 +158,9 @@ class Nodes:
         """
         entry, request = node_calls.request(function, *args, **kwargs)
         request["spec"] = self.pillar
+        if self.pillar and self.master.fallback:
+            asked = [minion for node, minion in self.minions.items() if node in nodes]
+            request["deployed"] = self.master.sealed_document(asked)
         if not node_calls.is_look(function):
             request["confirm"] = (
                 self.cluster if node_calls.needs_node(function) else request["name"]

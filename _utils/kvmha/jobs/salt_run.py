@@ -11,7 +11,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector
 from kvmha.core.names import names_in as names_in  # noqa: PLC0414 - for the runner's files
 from kvmha.core.plan import Plan
-from kvmha.jobs import lock, progress
+from kvmha.jobs import draft, lock, progress
 from kvmha.jobs.salt_adapter import commands, misplaced
 from kvmha.jobs.salt_adapter.log import keep_quiet
 from kvmha.jobs.salt_adapter.master import Master
@@ -25,17 +25,20 @@ def answer_of(
     minion: str = "",
     *,
     needs_document: bool = True,
+    applies_pillar: bool = False,
     **kwargs: Any,
 ) -> dict[str, Any]:
     """Load the ``Master``, call ``function`` with it, and return the result.
 
     An error is returned under the key ``problems``. In the keyword argument ``vms``, selectors such
-    as ``web*`` or ``tag:prod`` are replaced by the names of the matching VMs.
+    as ``web*`` or ``tag:prod`` are replaced by the names of the matching VMs. If the pillar has
+    an error, ``function`` gets the last deployed one, unless it ``applies_pillar``.
     """
     given = {"spec": pillar["kvmha"]} if pillar and "kvmha" in pillar else {}
     try:
         with progress.reminders(is_quiet=bool(opts.get("quiet"))):
-            master = master_of(opts, pillar if needs_document else {"kvmha": {}}, minion)
+            own = pillar if needs_document else {"kvmha": {}}
+            master = master_of(opts, own, minion, applies_pillar=applies_pillar)
             return master.call(function, **given, **_with_selected_vms(master, kwargs))
     except (KvmhaError, SaltException) as error:
         if isinstance(error, Refused) or is_refusal(error):
@@ -99,14 +102,24 @@ def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]
     return kwargs | {"vms": vms}
 
 
-def master_of(opts: Mapping[str, Any], pillar: Mapping[str, Any] | None, minion: str) -> Master:
+def master_of(
+    opts: Mapping[str, Any],
+    pillar: Mapping[str, Any] | None,
+    minion: str,
+    *,
+    applies_pillar: bool = True,
+) -> Master:
     """Load the ``Master`` with a freshly compiled pillar.
 
     Unless the caller passes a cluster definition in ``pillar``, the definition comes from the
-    master's pillar or from the pillar of a node, such as ``minion``. See ``Master.load``.
+    master's pillar or from the pillar of a node, such as ``minion``. See ``Master.load``, and
+    ``draft.choose`` for a pillar with an error.
     """
     keep_quiet(opts)
-    master = Master.load(opts, str(minion), is_given="kvmha" in (pillar or {}))
+    is_given = "kvmha" in (pillar or {})
+    master = Master.load(opts, str(minion), is_given=is_given)
+    if not is_given:
+        master = draft.choose(master, applies_pillar=applies_pillar)
     misplaced.check(lambda: master.cluster(None)[1])
     return master
 

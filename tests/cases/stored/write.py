@@ -16,7 +16,8 @@ import kvmha
 from kvmha.core import files, records
 from kvmha.core.consent import Note
 from kvmha.core.plan import Action, Change, Plan
-from kvmha.jobs import excuses, fencing_ledger
+from kvmha.jobs import deployed, excuses, fencing_ledger
+from kvmha.jobs.backup_store import Store
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.seal import Keys
@@ -25,7 +26,6 @@ from kvmha.operations.acceptance import record as acceptance
 from kvmha.operations.cli.completion import Names
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
-from kvmha.operations.config_backup.store import Store
 from kvmha.operations.drills import store as drills_store
 from kvmha.operations.drills.faults import dead_man
 from kvmha.operations.status import drift
@@ -96,12 +96,13 @@ class Samples:
 def of_the_master(samples):
     spec, etc = samples.spec, samples.scratch / "etc"
     opts = {"__role": "master", "id": "master", "conf_file": str(etc / "master")}
+    opts["pki_dir"] = str(HERE)
     master = Master(opts, {"kvmha": samples.document})
     todo = Plan((Change(Action.CREATE, "master:ssh", None, "key"),))
     members.apply(etc, spec, todo)
     migration._plan = lambda *_: (todo, {"ha-host1": {"key": KEY, "host_keys": [KEY]}})
     migration.apply(master)
-    drift.note_deployment(master)
+    deployed.note_deployment(master)
     stop = cluster_wide._Stop(TIME, ("dlm:protocol",), ("web1",), "cluster alpha", "pillar:1")
     check = acceptance.Result("fencing-ha-host1", "Fencing", "passed", downtimes={"web1": 31.0})
     denial = acceptance.Denial("virsh_t", "var_run_t", "file", "write")

@@ -26,7 +26,8 @@ from kvmha.core.plan import Disruption
 from kvmha.core.runner import Runner
 from kvmha.core.serialize import to_dict
 from kvmha.core.values import MIB
-from kvmha.jobs import excuses, fencing_ledger
+from kvmha.jobs import deployed, excuses, fencing_ledger
+from kvmha.jobs.backup_store import Store
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
@@ -36,7 +37,6 @@ from kvmha.operations.acceptance import record as acceptance
 from kvmha.operations.cli.completion import Names
 from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
-from kvmha.operations.config_backup.store import Store
 from kvmha.operations.drills import store
 from kvmha.operations.drills.faults import faults
 from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
@@ -137,7 +137,7 @@ FORMATS = {
     ),
     "outages.json": of_master("outages.json", lambda s: cluster_wide._times(s.job)),
     "deployed.json": of_master(
-        "deployed.json", lambda s: s.cached(drift._DEPLOYED, drift._Deployed)
+        "deployed.json", lambda s: s.cached(deployed.FILE, deployed.Deployed)
     ),
     "drift.json": of_master("drift.json", lambda s: s.cached(drift._SEEN, dict[str, str])),
     "backup.json": Format(

@@ -9,11 +9,11 @@ import time
 from collections.abc import Callable, Collection, Mapping, MutableMapping
 from dataclasses import field
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from kvmha.core import files, records
 from kvmha.core.converge import converge
-from kvmha.core.errors import KvmhaError
+from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.values import SECOND
@@ -23,13 +23,28 @@ from kvmha.jobs.run_record import Run, run_of
 from kvmha.jobs.salt_adapter import commands, members, pki
 from kvmha.jobs.salt_adapter.master_pillar import own_pillar
 from kvmha.jobs.salt_adapter.modules import guard
-from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT, compiled, document_of_node
+from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT, compiled, pillar_of_node
 from kvmha.jobs.salt_adapter.world import SaltWorld, World
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync import authkey
 from kvmha.stack.pillar.document import own_document
 
+if TYPE_CHECKING:
+    from kvmha.jobs.salt_adapter.seal import Keys
+
 R = TypeVar("R")
+
+
+@immutable
+class Fallback:
+    """The ``errors`` of a pillar that the last deployed document replaces for one command.
+
+    Only the cluster's ``minions`` get that document. ``keys`` are the master's own.
+    """
+
+    errors: str
+    minions: frozenset[str]
+    keys: Keys
 
 
 @immutable
@@ -37,13 +52,16 @@ class Master:
     """A job's access to the Salt master: its ``opts``, its ``pillar``, and the state of the run.
 
     The pillar includes the cluster definition (document) that this run uses. In tests,
-    ``simulation`` replaces the real nodes and clock.
+    ``simulation`` replaces the real nodes and clock. ``source`` is the node whose pillar has
+    supplied the document, if any. For ``fallback``, see ``kvmha.jobs.draft``.
     """
 
     opts: Mapping[str, Any]
     pillar: Mapping[str, Any]
     run: Run = field(default_factory=Run)
     simulation: World | None = None
+    source: str = ""
+    fallback: Fallback | None = None
 
     def __post_init__(self) -> None:
         """Raise KvmhaError unless this process runs on the master."""
@@ -70,7 +88,7 @@ class Master:
     def load(cls, opts: Mapping[str, Any], minion: str = "", *, is_given: bool = False) -> Master:
         """Return the master with a freshly compiled pillar.
 
-        The cluster definition may come from a node's pillar (see ``document_of_node``), unless the
+        The cluster definition may come from a node's pillar (see ``pillar_of_node``), unless the
         caller has passed one (``is_given``).
         """
         import salt.loader  # noqa: PLC0415 - the library loads without Salt
@@ -79,11 +97,14 @@ class Master:
         own = {**opts, "grains": salt.loader.grains({"enable_fqdns_grains": False, **opts})}
         compile_pillar = functools.partial(compiled, own)
         pillar = compile_pillar(own["id"])
+        source = ""
         if not is_given:
             folder = Path(own["conf_file"]).parent
-            document = document_of_node(compile_pillar, folder, pillar, minion)
-            pillar |= {DOCUMENT: document} if document else {}
-        return cls(own, pillar, Run(began=time.monotonic()))
+            source, theirs = pillar_of_node(compile_pillar, folder, pillar, minion)
+            if source:
+                pillar.pop("kvmha", None)
+                pillar |= {DOCUMENT: theirs.get("kvmha"), "_errors": theirs.get("_errors")}
+        return cls(own, pillar, Run(began=time.monotonic()), source=source)
 
     @property
     def world(self) -> World:
@@ -151,7 +172,22 @@ class Master:
 
     def document_of_run(self) -> dict[str, Any]:
         """Return pillar data that passes this run's cluster definition to an orchestration."""
-        return {DOCUMENT: self.pillar[DOCUMENT]} if DOCUMENT in self.pillar else {}
+        return {DOCUMENT: self.pillar[DOCUMENT]} if self.pillar.get(DOCUMENT) else {}
+
+    def sealed_document(self, minions: Collection[str]) -> dict[str, str]:
+        """Return the deployed document of a ``fallback``, encrypted for each of ``minions``."""
+        assert self.fallback
+        keys, document = self.fallback.keys, self.document(None)
+        return {
+            minion: keys.with_minion(self.opts, minion).seal_order(document)
+            for minion in self.fallback.minions.intersection(minions)
+            if pki.accepted(self.opts, minion).exists()
+        }
+
+    def require_pillar(self, work: str) -> None:
+        """Raise Refused if the pillar has an error, since ``work`` would apply it."""
+        if self.fallback:
+            raise Refused(f"{work} needs a correct pillar:\n{self.fallback.errors}")
 
     @property
     def config_folder(self) -> Path:

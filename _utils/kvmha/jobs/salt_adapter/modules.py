@@ -18,7 +18,7 @@ from kvmha.core.names import confirmation, confirms
 from kvmha.core.plan import Plan
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
-from kvmha.jobs.salt_adapter import misplaced
+from kvmha.jobs.salt_adapter import misplaced, notices
 from kvmha.jobs.salt_adapter.arguments import by_name, open_to_any, unknown, without_salts
 from kvmha.jobs.salt_adapter.internal_errors import reporting_errors
 from kvmha.jobs.salt_adapter.log import hide_unclosed
@@ -101,8 +101,11 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     @functools.wraps(function)
     def call(*args: Any, **kwargs: Any) -> Any:
         atexit.register(gc.freeze)  # collecting Salt's objects at exit takes a tenth of a command
-        answer, opts = answered(args, kwargs), function.__globals__.get("__opts__", {})
-        return for_people(answer, opts) if is_for_people(opts, function.__name__) else answer
+        opts = function.__globals__.get("__opts__", {})
+        is_text = is_for_people(opts, function.__name__)
+        with notices.collected(are_printed=is_text) as warnings:
+            answer = answered(args, kwargs)
+        return for_people(answer, opts) if is_text else warnings.added_to(answer)
 
     return call
 

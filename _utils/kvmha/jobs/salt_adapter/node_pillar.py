@@ -51,9 +51,10 @@ def rendered_in_memory(opts: Mapping[str, Any], minion: str) -> tuple[str, Mappi
     with without_excerpts():
         pillar = render(owner)
         if not pillar.get("_errors"):
-            document = document_of_node(render, Path(own["conf_file"]).parent, pillar, minion)
-            if document and not minion:
-                return "the pillar of the nodes", {"kvmha": document}
+            node, theirs = pillar_of_node(render, Path(own["conf_file"]).parent, pillar, minion)
+            if node and not minion:
+                keys = theirs.keys() & {"kvmha", "_errors"}
+                return "the pillar of the nodes", {key: theirs[key] for key in keys}
     if not pillar.keys() & {"kvmha", "_errors"}:
         hint = "add it to the pillar's top file, or name a file, or a node as minion=ID"
         raise KvmhaError(f"the master ({owner}) has no pillar kvmha", hint=hint)
@@ -80,39 +81,47 @@ def refuse_outdated(opts: Mapping[str, Any]) -> None:
         )
 
 
-def document_of_node(
+def pillar_of_node(
     compile_pillar: _Compile, config_dir: Path, own: Mapping[str, Any], minion: str = ""
-) -> Mapping[str, Any]:
-    """Return the document in the pillar of ``minion``; empty where the master is to use its own.
+) -> tuple[str, Mapping[str, Any]]:
+    """Return ``minion`` and its pillar; both are empty where the master is to use its own.
 
-    Without ``minion``, and without a document in ``own``, the pillar of the master, it is that of
+    Without ``minion``, and without a document in ``own``, the pillar of the master, it is a node of
     the one cluster which the master knows and whose nodes have one: a cluster that was removed or
-    renamed has none. Raises KvmhaError where there are several.
+    renamed has none. Raises KvmhaError where there are several. A pillar that Salt cannot render
+    counts as one with a document.
     """
     if minion and not is_file_name(minion):  # Salt and its external pillars name files by it
         hint = "set minion= to an ID from `salt-key --list accepted`"
         raise KvmhaError(f"{minion!r} is not a minion ID", hint=hint)
     if minion:
-        document: Mapping[str, Any] | None = compile_pillar(minion).get("kvmha")
-        if not document:
+        if not _may_have_document(pillar := compile_pillar(minion)):
             hint = f"salt-run pillar.show_pillar {minion}"
             raise KvmhaError(f"the pillar of {minion} has no kvmha", hint=hint)
-        return document
-    known = {} if own.get("kvmha") or own.get("_errors") else members.read(config_dir)
-    documents = {name: _first_document(compile_pillar, ids) for name, ids in known.items()}
-    living = {name: documents[name] for name in documents if documents[name][1]}
+        return minion, pillar
+    known = {} if _may_have_document(own) else members.read(config_dir)
+    pillars = {name: _first_pillar(compile_pillar, ids) for name, ids in known.items()}
+    living = {name: pillars[name] for name in pillars if pillars[name][0]}
     if len(living) > 1:
         arguments = [f"minion={node} ({name})" for name, (node, _) in living.items()]
         raise KvmhaError(
             f"this master has several clusters: {', '.join(living)}",
             hint=f"select a cluster by one of its nodes: {' or '.join(arguments)}",
         )
-    return next((document for _, document in living.values()), {})
+    return next(iter(living.values()), ("", {}))
 
 
-def _first_document(
-    compile_pillar: _Compile, ids: Collection[str]
-) -> tuple[str, Mapping[str, Any]]:
-    """Return the first node whose pillar has a document, and that one."""
-    documents = ((node, compile_pillar(node).get("kvmha")) for node in sorted(ids))
-    return next(((node, document) for node, document in documents if document), ("", {}))
+def _first_pillar(compile_pillar: _Compile, ids: Collection[str]) -> tuple[str, Mapping[str, Any]]:
+    """Return the first node with a document, or else one with Salt's errors, and its pillar."""
+    unrendered: tuple[str, Mapping[str, Any]] = "", {}
+    for node in sorted(ids):
+        pillar = compile_pillar(node)
+        if pillar.get("kvmha"):
+            return node, pillar
+        if pillar.get("_errors"):
+            unrendered = node, pillar
+    return unrendered
+
+
+def _may_have_document(pillar: Mapping[str, Any]) -> bool:
+    return bool(pillar.get("kvmha") or pillar.get("_errors"))

@@ -12,6 +12,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.printable import counted
 from kvmha.core.unknown import Unknown
+from kvmha.jobs.backup_store import FOLDER, Store, names_in
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import own_path
@@ -19,20 +20,17 @@ from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.model.cluster import ClusterSpec
 from kvmha.operations.config_backup import objects as backup
 from kvmha.operations.config_backup import on_node, reading
-from kvmha.operations.config_backup.store import Store, names_in
 from kvmha.stack import node_calls
-
-_FOLDER = "backups"
 
 
 def has_backups(master: Master, cluster: ClusterSpec) -> bool:
     """Return True if there is a backup, which shows that Pacemaker has run. Needs no keys."""
-    return bool(names_in(master.folder_of(cluster) / _FOLDER))
+    return bool(names_in(master.folder_of(cluster) / FOLDER))
 
 
 def store_of(master: Master, cluster: ClusterSpec | None = None) -> Store:
     """Return the store with the configuration backups of ``cluster``, by default the pillar's."""
-    folder = master.folder_of(cluster or master.cluster(None)[1]) / _FOLDER
+    folder = master.folder_of(cluster or master.cluster(None)[1]) / FOLDER
     return Store(folder, Keys.of_master(master.opts), master.opts.get("user", ""))
 
 

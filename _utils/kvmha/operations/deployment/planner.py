@@ -15,6 +15,7 @@ from kvmha.core.names import vm_resource
 from kvmha.core.plan import Change, Disruption, Plan
 from kvmha.core.printable import counted
 from kvmha.jobs import absence, attendant, excuses, incidents, lock, silence
+from kvmha.jobs.deployed import note_if_new
 from kvmha.jobs.health import latest
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import members
@@ -308,6 +309,8 @@ def as_state(master: Master, spec: dict[str, Any] | None = None) -> dict[str, An
             excuses.keep(master)
         else:
             excuses.end(master)
+            if spec is None:
+                note_if_new(master)
         master.progress(f"  {counted(count, 'change')} to be made")
         listed = data["outline"]["changed"] if master.opts.get("fun") != "kvmha.deploy" else []
         more = [f"... and {len(listed) - _SHOWN} more"] if len(listed) > _SHOWN else []

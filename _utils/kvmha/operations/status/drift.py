@@ -7,34 +7,20 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
-from kvmha.core.immutable import immutable
 from kvmha.core.printable import counted
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.unknown import Unknown
 from kvmha.core.values import utc
 from kvmha.jobs import lock
+from kvmha.jobs.deployed import FILE, Deployed
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.config_backup.on_node import history
 from kvmha.operations.deployment import planner
 
-_DEPLOYED, _SEEN = "deployed.json", "drift.json"
+_SEEN = "drift.json"
 _LATEST = 1e11  # epoch seconds: a node may send a number that is no date
 _ISO = "%Y-%m-%dT%H:%M:%SZ"
-
-
-@immutable
-class _Deployed:
-    """The digest of the ``pillar`` of the last deployment, and its ``time``."""
-
-    pillar: str
-    time: str
-
-
-def note_deployment(master: Master) -> None:
-    """Record that the current pillar has been deployed."""
-    pillar, cluster = master.cluster(None)
-    master.keep(cluster, _DEPLOYED, _Deployed(pillar, utc(master.world.now(), _ISO)))
 
 
 def check(master: Master) -> dict[str, Any]:
@@ -54,7 +40,7 @@ def check(master: Master) -> dict[str, Any]:
         )
     plan, now = planner.plan(master), utc(master.world.now(), _ISO)
     before = master.cached(cluster, _SEEN, dict[str, str]) or {}
-    deployed = master.cached(cluster, _DEPLOYED, _Deployed) or _Deployed(pillar, "")
+    deployed = master.cached(cluster, FILE, Deployed) or Deployed(pillar, "")
     is_edited = deployed.pillar != pillar
     items = []
     for text, since, author in _differences(master, plan):

@@ -34,6 +34,7 @@ def run_states(
     being planned are listed as notes under the result's key ``plan``. A node refuses to run if its
     pillar differs from the master's, or if it would cause more disruption than was planned.
     """
+    master.require_pillar(f"applying {sls}")
     digest, cluster = master.cluster(None)
     decided = decisions(master.run)
     due = decided.due.steps.get(sls) if decided.due else None

@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Problem
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import gather
+from kvmha.jobs import draft, gather
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.lock import wait_until_idle
 from kvmha.jobs.nodes import SILENT, Nodes, Wait
@@ -34,6 +34,8 @@ def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[
     """Return the mistakes of ``spec``, each with its place and a hint; none when it is valid."""
     try:
         refuse_outdated(master.opts)
+        if spec is None and (lines := draft.errors(master)):
+            return lines
         load_own(master.pillar, spec)
     except KvmhaError as error:
         return str(error).splitlines()

@@ -2,7 +2,8 @@
 
 Each process reads the document from its own pillar. The master does not send it to the nodes,
 because job arguments are kept in the job cache, on the event bus and in logs. The master sends only
-a digest, with which a node checks that its pillar is the same.
+a digest, with which a node checks that its pillar is the same. If the pillar has an error, the
+master sends the last deployed document, encrypted: see ADR 112.
 """
 
 from __future__ import annotations
@@ -26,6 +27,8 @@ DIFFERS = "[PILLAR_DIFFERS]"
 PLANNED = "kvmha_planned"
 # From the external pillar: ``virtlockd`` if the cluster was built with disk leases.
 LOCKING = "kvmha_locking"
+# Marks the pillar of a job on a node whose ``kvmha`` is the deployed document from the master.
+FROM_MASTER = "kvmha_from_master"
 _PREFIX = "pillar:"
 # A form that was saved on a host's own page overrides the group's form: Uyuni keeps both
 # (saveServerFormulaData in FormulaFactory.java, merge_formula_data in suma_minion.py).
@@ -93,6 +96,14 @@ def _as_own(data: Any) -> Mapping[str, Any]:
     extent.check(data)
     document: Mapping[str, Any] = _to_plain_data(data)
     return OwnDocument(merge(document)) if isinstance(document, dict) else document
+
+
+def with_deployed(pillar: Mapping[str, Any], document: Any, spec: str) -> dict[str, Any]:
+    """Return a node's ``pillar`` with the master's ``document``, whose digest must be ``spec``."""
+    if not isinstance(document, Mapping) or digest(document) != spec:
+        raise KvmhaError("the document from the master is not the one for this job")
+    rest = {key: pillar[key] for key in pillar if key != "_errors"}
+    return rest | {"kvmha": document, FROM_MASTER: True}
 
 
 def with_locking(document: Mapping[str, Any], locking: str) -> Mapping[str, Any]:

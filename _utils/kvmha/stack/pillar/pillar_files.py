@@ -56,7 +56,7 @@ def findings(paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains
 
     ``loader`` reads YAML as Salt does. ``grains`` returns the known grains of minions, by ID.
     """
-    read = [_read_file(path, loader) for path in dict.fromkeys(paths)]
+    read = [read_file(path, loader) for path in dict.fromkeys(paths)]
     clusters = {}
     for group in _groups(read, grains):
         if spec := _check_group(group, grains):
@@ -100,12 +100,22 @@ def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
     places = [Path(folder, relative) for folders in roots.values() for folder in folders]
     paths = [file for at in places for file in (at.with_name(f"{at.name}.sls"), at / "init.sls")]
     path = next((str(file) for file in paths if file.is_file()), "")
-    name = path or f"{named[1]} of the pillar"
+    name = f"{path}{_syntax_position(path)}" if path else f"{named[1]} of the pillar"
     hint = f"salt-run kvmha.validate_pillar {path or 'FILE'}"
     return f"{line[: named.start()]}Salt cannot read {name} (hint: {hint})"
 
 
-def _read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
+def _syntax_position(path: str) -> str:
+    """Return ``:LINE:COLUMN`` of the first YAML error in a file; empty if that is not known."""
+    for finding in read_file(path, SafeLoader).problems:
+        is_syntax = finding.problem.code in ("NOT_YAML", "KEY_REPEATED")
+        if is_syntax and (finding.line, finding.column) > (1, 1):  # 1:1 stands for the whole file
+            return f":{finding.line}:{finding.column}"
+    return ""
+
+
+def read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
+    """Read and parse a pillar file; a file that cannot be read has only ``problems``."""
     try:
         with Path(path).open("rb") as stream:
             data = files.content(stream, path, limits.PILLAR)

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, MutableMapping
 from typing import Any
 
+from kvmha.stack.pillar.document import FROM_MASTER
+
 
 def renew(
     opts: Mapping[str, Any], pillar: MutableMapping[str, Any], refresh: Callable[[], object]
@@ -12,9 +14,10 @@ def renew(
     """Fetch kvmha's keys from the master into ``pillar``; call ``refresh`` if any has changed.
 
     Salt compiles a fresh pillar for states, but other functions get the minion's cached one.
-    Comparing digests is not enough, because a digest omits passwords and some keys.
+    Comparing digests is not enough, because a digest omits passwords and some keys. A document that
+    the master has sent is never replaced.
     """
-    if not opts.get("master_uri"):
+    if not opts.get("master_uri") or FROM_MASTER in pillar:
         return
     import salt.pillar  # noqa: PLC0415 - the library loads without Salt
 

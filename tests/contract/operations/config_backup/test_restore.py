@@ -14,10 +14,10 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.jobs.backup_store import Store
 from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.operations.config_backup import objects, restore
 from kvmha.operations.config_backup.reading import NodeConfig, collect, read
-from kvmha.operations.config_backup.store import Store
 from kvmha.stack.host import host
 from kvmha.stack.pacemaker import archive, pacemaker
 from kvmha.stack.pillar import load, load_part

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from kvmha.core.errors import KvmhaError
-from kvmha.jobs.salt_adapter.node_pillar import document_of_node
+from kvmha.jobs.salt_adapter.node_pillar import pillar_of_node
 
 PILLARS = {"a1": {"kvmha": {"cluster": "alpha"}}, "a2": {}, "b1": {"kvmha": {"cluster": "beta"}}}
 
@@ -26,7 +26,11 @@ def know(tmp_path):
 
 @pytest.fixture
 def document(tmp_path):
-    return lambda own, minion="": document_of_node(PILLARS.__getitem__, tmp_path, own, minion)
+
+    def document(own, minion=""):
+        return pillar_of_node(PILLARS.__getitem__, tmp_path, own, minion)[1].get("kvmha", {})
+
+    return document
 
 
 def test_the_only_cluster_is_taken_from_a_node_that_has_it(know, document):

@@ -7,10 +7,10 @@ import json
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
 
+from kvmha.jobs.backup_store import Store
 from kvmha.jobs.salt_adapter.seal import Keys
 from kvmha.observing.problems import guests
 from kvmha.observing.problems.checks import status
-from kvmha.operations.config_backup.store import Store
 from kvmha.operations.status import deleted
 from tests.support.observed import snapshot_from
 from tests.unit.observing.problems.test_status import SPEC, read

@@ -354,7 +354,9 @@ def _missed_settings(job: Job, node: str) -> tuple[Plan, Snapshot]:
     parts = cluster_plan.parts(before_start(steps(job.cluster)), seen.answers)
     whole = cluster_plan.joined(parts.values(), Allowance())
     away = job.snapshot.out_of_service
-    return whole.missed_by(node, away) or _missed_runtime(whole, node, away), seen.snapshot
+    if missed := whole.missed_by(node, away) or _missed_runtime(whole, node, away):
+        job.master.require_pillar(f"bringing the settings of {node} up to date")
+    return missed, seen.snapshot
 
 
 def _missed_runtime(whole: cluster_plan.ClusterPlan, node: str, away: Collection[str]) -> Plan:

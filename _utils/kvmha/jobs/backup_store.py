@@ -5,6 +5,7 @@ from __future__ import annotations
 import calendar
 import re
 import time
+from collections.abc import Mapping
 from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
@@ -14,9 +15,9 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.values import utc
 from kvmha.jobs.salt_adapter.seal import Keys
-from kvmha.operations.config_backup.objects import Objects
 from kvmha.stack.corosync import authkey
 
+FOLDER = "backups"  # in the cluster's folder
 _DATE = re.compile(r"\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d)?Z?)?")
 _NAME = "%Y-%m-%dT%H:%M:%SZ"
 _SKEW = 3600  # seconds
@@ -72,7 +73,7 @@ class Store:
         except KvmhaError as error:
             raise KvmhaError(f"{self._path(name)}: {error}", hint=_OTHER) from None
 
-    def add(self, objects: Objects, reason: str, keep: int | None) -> str:
+    def add(self, objects: Mapping[str, str], reason: str, keep: int | None) -> str:
         """Save ``objects`` as a new backup unless they equal the last; return the backup's name.
 
         Only the newest ``keep`` backups are kept; None keeps all. A backup that a wrong clock has
