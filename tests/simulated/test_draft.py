@@ -6,6 +6,10 @@ import json
 
 import pytest
 
+from kvmha.core.runner import Runner
+from kvmha.observing.readers import agents
+from kvmha.stack.node_calls import Minion, NodeContext
+from kvmha.stack.pillar import load
 from kvmha.stack.pillar.document import digest
 from tests.simulated.simulated_world import SimulatedWorld
 
@@ -65,6 +69,12 @@ def test_the_valid_rest_of_a_pillar_that_does_not_render_is_not_used(site, chang
     assert "Salt cannot read vms" in outcome.answer["warnings"][0]
     refusal = site.type("plan", world)
     assert refusal.status == 1 and "hunter2" not in repr((outcome, refusal))
+
+
+def test_a_node_that_may_lack_its_secrets_sends_no_journal(site):
+    minion = Minion(pillar={"_errors": [UNRENDERED]})
+    (line,) = agents.report(NodeContext(Runner(), load(site.document), "ha-host1", minion=minion))
+    assert line.startswith("not collected")
 
 
 def test_nodes_get_the_document_encrypted_and_only_for_a_faulty_pillar(site, changed, monkeypatch):

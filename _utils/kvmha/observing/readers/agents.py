@@ -26,6 +26,8 @@ _TAGS = (JOURNAL_TAG, network_wait.NAME)
 @looks
 def report(here: NodeContext) -> list[str]:
     """Return the lines of this host's part of the report."""
+    if here.minion.pillar.get("_errors"):  # it may lack the secrets that must be masked
+        return ["not collected, because Salt cannot render this host's pillar"]
     journal = ["journalctl", "--quiet", "--output=short-iso", "--no-hostname", f"--lines={_LINES}"]
     parts = {
         "attributes": _attributes(here.runner, here.node),

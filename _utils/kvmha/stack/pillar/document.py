@@ -102,8 +102,7 @@ def with_deployed(pillar: Mapping[str, Any], document: Any, spec: str) -> dict[s
     """Return a node's ``pillar`` with the master's ``document``, whose digest must be ``spec``."""
     if not isinstance(document, Mapping) or digest(document) != spec:
         raise KvmhaError("the document from the master is not the one for this job")
-    rest = {key: pillar[key] for key in pillar if key != "_errors"}
-    return rest | {"kvmha": document, FROM_MASTER: True}
+    return {**pillar, "kvmha": document, FROM_MASTER: True}
 
 
 def with_locking(document: Mapping[str, Any], locking: str) -> Mapping[str, Any]:
