@@ -121,7 +121,8 @@ def _perform(
 def _minion(entry: str, spec: str, deployed: dict[str, str] | None) -> node_calls.Minion:
     digest, progress = str(spec or ""), partial(tell, __salt__, __opts__)
     pillar: Mapping[str, Any] = __pillar__
-    if isinstance(deployed, Mapping) and (sealed := deployed.get(__opts__["id"])):
+    sealed = deployed.get(__opts__["id"]) if isinstance(deployed, Mapping) else None
+    if sealed:
         from kvmha.jobs.salt_adapter.seal import Keys  # noqa: PLC0415 - ADR 80
 
         pillar = with_deployed(pillar, Keys.with_master(__opts__).unseal_order(sealed), digest)

@@ -89,13 +89,11 @@ def test_nodes_get_the_document_encrypted_and_only_for_a_faulty_pillar(site, cha
     assert "heartbeat.img" not in repr(sent) + (site.folder / "deployed.json").read_text()
 
 
-@pytest.mark.parametrize("has_record", [True, False])
-def test_after_release_1_2_the_backup_of_the_deployment_is_used(site_with, changed, has_record):
+def test_after_release_1_2_the_backup_of_the_deployment_is_used(site_with, changed):
     site = site_with()
-    site.type("backup " + ("'before a deployment'" if has_record else "'after a deployment'"))
-    if has_record:
-        record = {"pillar": digest(site.document), "time": "2026-12-24T22:00:00Z"}
-        (site.folder / "deployed.json").write_text(json.dumps(record))
+    site.type("backup")
+    record = {"pillar": digest(site.document), "time": "2026-12-24T22:00:00Z"}
+    (site.folder / "deployed.json").write_text(json.dumps(record))
     edit(site, changed, {"vms[1]": None})
     assert site.type("backup").status == 0  # of a pillar that was never deployed
     edit(site, changed, {"vms[0].memroy": "1GiB"})

@@ -64,18 +64,18 @@ def last_document(folder: Path, keys: Keys) -> LastDocument | None:
     """Return the last deployed document of the cluster in ``folder``.
 
     If the record has none, it comes from the configuration backups. These also hold pillars that
-    were never deployed, so a backup must have the record's digest, or be from a deployment's end.
+    were never deployed, so a backup must have the record's digest.
     """
     record = records.parse_cache(Deployed, files.read(folder / FILE), folder / FILE)
-    if record and record.document:
+    if not record:
+        return None
+    if record.document:
         with suppress(KvmhaError):
             return LastDocument(keys.unseal(record.document), record.time)
     store = Store(folder / FOLDER, keys)
     for name in reversed(store.names()):
         with suppress(KvmhaError, KeyError, ValueError):  # a damaged backup
             document = json.loads(store.load(name)["pillar"])
-            if record and digest(document) == record.pillar:
+            if digest(document) == record.pillar:
                 return LastDocument(document, record.time, is_from_backup=True)
-            if store.reason(name).startswith("after a deployment"):
-                return LastDocument(document, name, is_from_backup=True)
     return None

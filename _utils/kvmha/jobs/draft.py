@@ -36,7 +36,7 @@ def errors(master: Master) -> list[str]:
 
         lines = described(error.problems, document, master.opts.get("pillar_roots", {}))
         hidden = frozenset(secrets_of(master.pillar).values())
-        heading = str(error).partition("\n")[0]
+        heading = f"pillar kvmha has {printable.counted(len(lines), 'error')}:"
         return [heading, *(f"  {without_values(line, hidden)}" for line in lines)]
     return []
 

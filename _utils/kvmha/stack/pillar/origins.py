@@ -13,6 +13,7 @@ from kvmha.core.errors import InvalidInput, Problem
 from kvmha.core.values import is_file_name
 from kvmha.model.schema import extent
 from kvmha.stack.pillar.format_file import KEY, located
+from kvmha.stack.pillar.format_yaml import SafeLoader
 from kvmha.stack.pillar.merging import PillarFile
 from kvmha.stack.pillar.pillar_files import read_file
 
@@ -67,12 +68,10 @@ def _position(problem: Problem, document: Mapping[str, Any], files: Sequence[Pil
 
 def _plain_files(roots: Mapping[str, Sequence[str]]) -> Iterator[PillarFile]:
     """Yield the SLS files that have the key ``kvmha`` and no Jinja."""
-    from salt.utils.yamlloader import SaltYamlSafeLoader  # noqa: PLC0415 - loads without Salt
-
     folders = {Path(folder) for listed in roots.values() for folder in listed}
     for path in sorted({path for folder in folders for path in folder.rglob("*.sls")}):
         with suppress(OSError, InvalidInput):
             if path.is_file() and _HAS_KEY.search(path.read_bytes()):
-                file = read_file(str(path), SaltYamlSafeLoader)
+                file = read_file(str(path), SafeLoader)
                 extent.check(file.pillar.get(KEY, {}))  # before a comparison follows its aliases
                 yield file
