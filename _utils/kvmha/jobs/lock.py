@@ -15,7 +15,7 @@ from typing import BinaryIO
 from urllib.parse import quote
 
 from kvmha.core import files, printable
-from kvmha.core.errors import KvmhaError, Refused
+from kvmha.core.errors import KvmhaError, Refused, of_system
 from kvmha.core.values import utc
 from kvmha.jobs.salt_adapter import commands
 from kvmha.jobs.salt_adapter.master import Master
@@ -45,7 +45,8 @@ def acquire(master: Master, cluster: ClusterSpec, job: str) -> None:
             user = command.entry.user if (command := commands.current()) else ""
             files.write(path.with_suffix(".job"), started_by(text, user))
     except OSError as error:
-        raise KvmhaError(f"cannot lock cluster {name} in {path.parent}: {error.strerror}") from None
+        message = f"cannot lock cluster {name} in {path.parent}: {error.strerror}"
+        raise KvmhaError(message, hint=of_system(error).hint) from None
     if not is_ours:
         raise Refused(
             f"cluster {name} is busy with {_job(path)}; nothing was changed",

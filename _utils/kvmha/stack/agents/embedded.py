@@ -1487,7 +1487,7 @@ fi
 
 case $action in
     metadata) metadata ;;
-    monitor | validate-all) ;; # the status says whether a host is ready
+    monitor | validate-all) ;; # the status shows whether a host is ready
     off | reboot) fence ;;
     *) fail "fence_kvmha has no action $action" ;;
 esac
