@@ -42,6 +42,7 @@ from kvmha.stack.notifications import desired as notifications
 from kvmha.stack.notifications import outbox
 from kvmha.stack.pacemaker.format_crm_mon import NOT_RUNNING
 from kvmha.stack.pillar.loader import load
+from kvmha.stack.services import network_wait
 from kvmha.stack.storage import marks
 from kvmha.stack.vm_backup import desired as backup_timer
 from kvmha.stack.vm_backup import format_records as backup_records
@@ -139,6 +140,8 @@ def of_a_host(samples):
     samples.write(monitoring.CONFIG, monitoring.files(here)[monitoring.CONFIG])
     config = backup_timer.TIMER.config
     samples.write(config, backup_timer.files(samples.document, "ha-host1")[config])
+
+    samples.record(network_wait._SETTINGS, network_wait._settings(samples.spec, "ha-host1"))
 
     recipients, hook = notifications.Notifications(webhook="hook"), {"hook": "https://example.com/"}
     settings = notifications.Settings("alpha", "ha-host1", recipients, hook)

@@ -55,6 +55,7 @@ from kvmha.stack.monitoring.desired import MetricsSettings
 from kvmha.stack.notifications import outbox
 from kvmha.stack.notifications.state_file import STATE, read_state
 from kvmha.stack.pillar.loader import load
+from kvmha.stack.services import fast_failover_settings
 from kvmha.stack.storage import marks
 from kvmha.stack.vm_backup.store import store as vm_backups
 from kvmha.stack.vm_backup.take import changes
@@ -153,6 +154,11 @@ FORMATS = {
         "/etc/kvmha/monitoring.json",
         "monitoring.json",
         lambda s: timer.saved(MetricsSettings, s.root / "monitoring.json", "")[1],
+    ),
+    "fast-failover.json": Format(
+        "/var/lib/kvmha/runtime/fast-failover.json",
+        "fast-failover.json",
+        lambda s: fast_failover_settings.read(str(s.root / "fast-failover.json")),
     ),
     "vm-backups.json": Format(
         "/etc/kvmha/vm-backups.json",

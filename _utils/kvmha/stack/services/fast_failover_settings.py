@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import json
 import zlib
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.immutable import immutable
+from kvmha.core.plan import DEPLOY
 
 
 @immutable
@@ -22,8 +21,8 @@ class Settings:
     cluster: str
     node_id: int
     node_ids: Mapping[str, int]
-    disks: Sequence[str]
-    sbd_disks: Sequence[str]
+    disks: tuple[str, ...]
+    sbd_disks: tuple[str, ...]
     msgwait: int
     consensus: float
 
@@ -41,12 +40,6 @@ class Settings:
         return all(key >> 32 == self.own_key >> 32 for key in keys)
 
 
-def text(settings: Settings) -> str:
-    """Return the content of the file."""
-    return json.dumps(asdict(settings), indent=1) + "\n"
-
-
 def read(path: str) -> Settings:
-    """Return the settings in the file ``path``."""
-    with files.reading(path) as stream:
-        return Settings(**json.load(stream))
+    """Return the settings in the file ``path``; KvmhaError if it is missing or damaged."""
+    return records.parse(Settings, files.read(path) or "", path, hint=DEPLOY)

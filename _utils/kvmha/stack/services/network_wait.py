@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from kvmha.core import files
+from kvmha.core import files, records
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.values import MINUTE, SECOND
@@ -93,7 +93,7 @@ def remove(runner: Runner, root: Path = _ROOT) -> None:
 def _service(spec: ClusterSpec, node: str) -> Service:
     when = "announced" if desired_network_wait.obstacle(spec) else "always"
     is_fast = spec.fencing.fast_failover and not desired_fast_failover.obstacle(spec)
-    more = {_SETTINGS: fast_failover_settings.text(_settings(spec, node))} if is_fast else {}
+    more = {_SETTINGS: records.text_of(_settings(spec, node))} if is_fast else {}
     arguments = " ".join((str(len(spec.fencing.disks)), when, *more))
     text = _TEXT.format(name=NAME, launch=LAUNCH, module=_MODULE, arguments=arguments)
     return Service(NAME, UNIT, (_MODULE,), {**more, PATH: text})
@@ -105,7 +105,7 @@ def _settings(spec: ClusterSpec, node: str) -> fast_failover_settings.Settings:
         cluster=spec.cluster.name,
         node_id=node_ids[node],
         node_ids=node_ids,
-        disks=desired_fast_failover.disks(spec),
+        disks=tuple(desired_fast_failover.disks(spec)),
         sbd_disks=spec.fencing.disks,
         msgwait=timeouts.derive(spec).msgwait // SECOND,
         consensus=desired_network_wait.short_consensus(timeouts.derive(spec)).total_seconds(),

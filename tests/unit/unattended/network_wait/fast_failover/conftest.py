@@ -1,6 +1,15 @@
 import gc
+import logging
 
 import pytest
+
+
+@pytest.fixture(autouse=True)
+def _warnings_only_to_caplog(caplog, monkeypatch):
+    """Salt's handler would keep them, and print them when pytest has ended."""
+    log = logging.getLogger("kvmha.unattended.network_wait")
+    monkeypatch.setattr(log, "propagate", False)
+    monkeypatch.setattr(log, "handlers", [caplog.handler])
 
 
 @pytest.fixture(autouse=True)

@@ -18,7 +18,7 @@ NODE_IDS = {"host1": 1, "host2": 2, "host3": 3}
 
 
 def settings(node_id=1):
-    return Settings("alpha", node_id, NODE_IDS, ["data"], ["sbd"], 30, 1.0)
+    return Settings("alpha", node_id, NODE_IDS, ("data",), ("sbd",), 30, 1.0)
 
 
 @dataclass
