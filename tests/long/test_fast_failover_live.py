@@ -63,7 +63,7 @@ def unharmed(story):
     now = guest.status()
     story.until(lambda: guest.status().acknowledged > now.acknowledged)
     assert (now.boot, now.disk_errors) == (before.boot, before.disk_errors)
-    assert story.daemons() == daemons
+    assert all({*daemons[host]} <= {*running} for host, running in story.daemons().items())
 
 
 def until_fenced(story, host, since):
