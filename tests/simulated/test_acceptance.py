@@ -87,7 +87,7 @@ def test_a_sound_cluster_passes_each_check_of_the_preview(site_with):
     assert (outcome.status, outcome.answer["summary"]) == (0, "Passed: 14 passed.")
     assert fenced(site)[:3] == list(HOSTS)
     moves = re.findall(rf"{NAME} migrates from (\S+) to (\S+)", "\n".join(site.cluster.log))
-    assert set(moves[:7]) == set(itertools.permutations(HOSTS, 2))
+    assert set(moves[:8]) == set(itertools.permutations(HOSTS, 2))
     assert check(outcome, "fencing-ha-host2")["downtimes"] == {NAME: 60}
     assert check(outcome, "lose_san")["downtimes"][NAME] > 0
     assert re.search(rf"{NAME} ran on \S+ after \d+ s", check(outcome, "lose_san")["detail"])

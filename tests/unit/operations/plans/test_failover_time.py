@@ -36,7 +36,7 @@ def test_two_nodes_wait_for_their_delays(example):
 @pytest.fixture
 def fast(example):
     """Return the manual's section on a shorter failover, and its pillar."""
-    text = (ROOT / "docs/how-to/fencing.md").read_text().partition("## Shorten the failover")[2]
+    text = (ROOT / "docs/how-to/fencing.md").read_text().partition("## Try the boards first")[2]
     block = re.search(r"```yaml\n(.*?)```", text, re.DOTALL)[1]
     return text, example("three_node") | yaml.safe_load(block)["kvmha"]
 
@@ -109,9 +109,10 @@ def test_the_text_has_it_only_if_a_change_affects_it(example, address, is_shown)
 
 def test_a_fast_failover_states_both_times_and_its_price(example, changed):
     pillar = changed(example("lab"), {"fencing.fast_failover": True})
-    assert failover_time.expected(load(pillar)).text() == (
+    assert failover_time.expected(load(pillar)).seconds == 17, "its token needs more consensus"
+    assert failover_time.expected(load(changed(pillar, {"corosync.token": "5s"}))).text() == (
         "Expected failover after a power loss: about 10 s (token 4, consensus 1, fencing by"
-        " reservation 1, start 4), plus the guest's boot; up to 58 s by sbd if the host is not"
+        " reservation 1, start 4), plus the guest's boot; up to 47 s by sbd if the host is not"
         " wholly dead. In return, a host that freezes wholly for four seconds is fenced"
     )
 
