@@ -42,6 +42,7 @@ class Guests:
 
 def _signal(number: signal.Signals) -> None:
     for process in processes.processes():
-        if processes.name(process).startswith(("qemu-system", "qemu-kvm", "kvm")):
-            with suppress(ProcessLookupError):  # the kernel's own threads ignore both signals
+        name = processes.name(process)
+        if name == "kvm" or name.startswith(("qemu-system", "qemu-kvm")):
+            with suppress(ProcessLookupError):
                 os.kill(int(process.name), number)
