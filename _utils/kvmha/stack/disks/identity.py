@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kvmha.core import files
+from kvmha.stack.disks import sysfs
 
 _SYSFS = Path("/sys/dev/block")
 _WIDE = (("naa.", "3"), ("eui.", "2"))
@@ -38,12 +39,12 @@ def identity(path: str) -> str:
 def identity_of_number(device: str) -> str:
     """Return what ``identity`` does, for the block device ``device`` (``8:16``)."""
     folder = _SYSFS / device
-    partition = (files.read(folder / "partition") or "").strip()
+    partition = sysfs.attribute(folder / "partition")
     if partition:
-        disk = (files.read(folder.resolve().parent / "dev") or "").strip()
+        disk = sysfs.attribute(folder.resolve().parent / "dev")
         above = identity_of_number(disk) if disk else ""
         return f"{above}-part{partition}" if above else ""
-    mapped = (files.read(folder / "dm/uuid") or "").strip()
+    mapped = sysfs.attribute(folder / "dm/uuid")
     if mapped and not mapped.startswith("mpath-"):
         return _mapped(mapped)
     properties = _udev(device)
@@ -59,10 +60,10 @@ def wwid(device: str, root: Path = Path("/")) -> str:
     word (drivers/scsi/scsi_lib.c, scsi_vpd_lun_id). Numbers of partitions give nothing.
     """
     folder = root / "sys/dev/block" / device
-    dm_uuid = (files.read(folder / "dm/uuid") or "").strip()
+    dm_uuid = sysfs.attribute(folder / "dm/uuid")
     if dm_uuid.startswith("mpath-"):
         return dm_uuid.removeprefix("mpath-")
-    text = (files.read(folder / "device/wwid") or files.read(folder / "wwid") or "").strip()
+    text = sysfs.attribute(folder / "device/wwid") or sysfs.attribute(folder / "wwid")
     for prefix, digit in _WIDE:
         if text.startswith(prefix):
             return digit + text.removeprefix(prefix)
@@ -101,7 +102,7 @@ def device(path: str) -> dict[str, Any]:
     if not stat.S_ISBLK(status.st_mode):
         return {"kind": "other", **nothing}
     number = f"{os.major(status.st_rdev)}:{os.minor(status.st_rdev)}"
-    sectors = (files.read(f"/sys/dev/block/{number}/size") or "0").strip()
+    sectors = sysfs.attribute(_SYSFS / number / "size") or "0"
     return {
         "kind": "block",
         "number": number,

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from kvmha.core import files
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
-from kvmha.stack.disks import stacking
+from kvmha.stack.disks import stacking, sysfs
 
 _BLOCK = Path("/sys/block")
 
@@ -31,10 +30,7 @@ class ScsiPath:
 
     def attribute(self, name: str) -> str:
         """Return what the kernel has noted, without I/O; empty if the path is going away."""
-        try:
-            return (files.read(self.folder / "device" / name) or "").strip()
-        except (KvmhaError, OSError):
-            return ""
+        return sysfs.attribute(self.folder / "device" / name)
 
 
 @immutable

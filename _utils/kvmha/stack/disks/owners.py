@@ -14,13 +14,12 @@ from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
-from kvmha.core import files
 from kvmha.core.errors import Refused
 from kvmha.core.memo import cached_query
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage_part import HasStorage
 from kvmha.model.vms import Vm
-from kvmha.stack.disks import blockdev, identity, openers
+from kvmha.stack.disks import blockdev, identity, openers, sysfs
 from kvmha.stack.disks.disk_sources import Source, sources
 from kvmha.stack.disks.disk_sources import key as name_key
 from kvmha.stack.disks.validate_owners import SHARE, claimed
@@ -170,16 +169,16 @@ def _below(path: str, *, whole: bool = False) -> Keys:
 
 def _stack(device: str, *, whole: bool) -> Iterator[str]:
     folder = _SYSFS / device
-    if whole and (files.read(folder / "dm/uuid") or "").startswith("LVM-"):
+    if whole and sysfs.attribute(folder / "dm/uuid").startswith("LVM-"):
         return
-    image = (files.read(folder / "loop/backing_file") or "").strip()
+    image = sysfs.attribute(folder / "loop/backing_file")
     if image:
         yield from _keys(image)
     lower = [folder.resolve().parent] if (folder / "partition").exists() else []
     if (folder / "slaves").is_dir():
         lower += [entry.resolve() for entry in (folder / "slaves").iterdir()]
     for entry in lower:
-        number = (files.read(entry / "dev") or "").strip()
+        number = sysfs.attribute(entry / "dev")
         if number:
             yield from (number, *filter(None, [identity.identity_of_number(number)]))
             yield from _stack(number, whole=whole)

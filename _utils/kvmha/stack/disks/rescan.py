@@ -11,7 +11,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.devices import storage_disks
-from kvmha.stack.disks import disk_io, identity, scsi
+from kvmha.stack.disks import disk_io, identity, scsi, sysfs
 from kvmha.stack.disks.disk_sources import device_sizes
 
 _USABLE = ("", "running", "live")  # the state of a path: without one, of SCSI, of NVMe
@@ -42,7 +42,7 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
         for trigger in _triggers(path):
             files.set_value(trigger, "1")
         if _is_map(path):
-            name = _value(_folder(path) / "dm/name")
+            name = sysfs.attribute(_folder(path) / "dm/name")
             runner.run(["multipathd", "resize", "map", name], hint=_CHECK_PATHS)
         if (size := disk_io.size(path)) < wanted:
             text = f"{path} is {values.size(size)}, expected {values.size(wanted)}"
@@ -98,20 +98,16 @@ def _paths(path: str) -> list[Path]:
 
 
 def _is_map(path: str) -> bool:
-    return _value(_folder(path) / "dm/uuid").startswith("mpath-")
+    return sysfs.attribute(_folder(path) / "dm/uuid").startswith("mpath-")
 
 
 def _is_usable(device: Path) -> bool:
-    return _value(device / "device/state") in _USABLE
+    return sysfs.attribute(device / "device/state") in _USABLE
 
 
 def _size(device: Path) -> int:
     """Return the kernel's size of ``device`` in bytes; 0 if the disk is missing."""
-    return int(_value(device / "size") or 0) * values.SECTOR
-
-
-def _value(file: Path) -> str:
-    return (files.read(file) or "").strip()
+    return int(sysfs.attribute(device / "size") or 0) * values.SECTOR
 
 
 def _folder(path: str) -> Path:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.stack.disks import identity
+from kvmha.stack.disks import identity, sysfs
 from kvmha.stack.host.format_fstab import mountinfo, unescape
 
 _SYSFS = Path("/sys/dev/block")
@@ -37,7 +37,7 @@ def holders(number: str) -> list[str]:
 def above(number: str) -> Iterator[str]:
     """Yield MAJOR:MINOR of all partitions and holders of the device ``number``, recursively."""
     for folder in (*partitions(number), *_holders(number)):
-        device = (files.read(folder / "dev") or "").strip()
+        device = sysfs.attribute(folder / "dev")
         if device:
             yield device
             yield from above(device)
@@ -56,7 +56,7 @@ def other_paths(number: str) -> list[str]:
 
 def _disk(number: str) -> str:
     file = _SYSFS / number / "loop/backing_file"
-    return identity.identity_of_number(number) or (files.read(file) or "").strip()
+    return identity.identity_of_number(number) or sysfs.attribute(file)
 
 
 def partitions(number: str) -> list[Path]:
@@ -67,8 +67,8 @@ def partitions(number: str) -> list[Path]:
 def disk_of(number: str) -> list[str]:
     """Return the number of the disk that the partition ``number`` is on; nothing for a disk."""
     folder = _SYSFS / number
-    whole = (folder / "partition").exists() and files.read(folder.resolve().parent / "dev")
-    return [whole.strip()] if whole else []
+    whole = (folder / "partition").exists() and sysfs.attribute(folder.resolve().parent / "dev")
+    return [whole] if whole else []
 
 
 def _holders(number: str) -> list[Path]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from kvmha.core import files
-from kvmha.stack.disks import identity
+from kvmha.stack.disks import identity, sysfs
 
 
 def disks_below(path: str, root: Path = Path("/")) -> list[Path]:
@@ -16,7 +16,7 @@ def disks_below(path: str, root: Path = Path("/")) -> list[Path]:
 
 def map_wwid(folder: Path) -> str:
     """Return the WWID of a multipath map; empty for any other device."""
-    uuid = (files.read(folder / "dm/uuid") or "").strip()
+    uuid = sysfs.attribute(folder / "dm/uuid")
     return uuid.removeprefix("mpath-") if uuid.startswith("mpath-") else ""
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from kvmha.core import files
 from kvmha.core.runner import Runner
 from kvmha.model.storage import Filesystem
+from kvmha.stack.disks import sysfs
 from kvmha.stack.host import host
 from kvmha.stack.storage import answers, format_health
 from kvmha.stack.storage.format_health import Paths, Unreachable
@@ -25,9 +26,9 @@ def unreachable() -> dict[str, Unreachable]:
 def wwids() -> dict[str, str]:
     """Return the WWID of each multipath map by its name."""
     return {
-        (files.read(folder / "name") or "").strip(): uuid.removeprefix("mpath-")
+        sysfs.attribute(folder / "name"): uuid.removeprefix("mpath-")
         for folder in BLOCK.glob("dm-*/dm")
-        if (uuid := (files.read(folder / "uuid") or "").strip()).startswith("mpath-")
+        if (uuid := sysfs.attribute(folder / "uuid")).startswith("mpath-")
     }
 
 

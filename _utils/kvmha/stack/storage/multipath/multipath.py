@@ -11,7 +11,7 @@ from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.secrets import fingerprint
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.disks import blockdev, identity, openers, stacking
+from kvmha.stack.disks import blockdev, identity, openers, stacking, sysfs
 from kvmha.stack.host import services
 from kvmha.stack.host.services import Unit
 from kvmha.stack.resources.storage_watch import data_disks
@@ -129,7 +129,7 @@ def disk_paths(root: Path = Path("/")) -> dict[str, list[DiskPath]]:
     """Return WWID -> the paths that this host has to that disk."""
     paths: dict[str, list[DiskPath]] = {}
     for device in sorted(root.glob("sys/dev/block/*/device")):
-        vendor, model = ((files.read(device / name) or "").strip() for name in ("vendor", "model"))
+        vendor, model = (sysfs.attribute(device / name) for name in ("vendor", "model"))
         path = DiskPath(device.parent.resolve().name, vendor, model)
         paths.setdefault(identity.wwid(device.parent.name, root), []).append(path)
     return paths

@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import files
 from kvmha.model import devices
 from kvmha.model.cluster import ClusterSpec
-from kvmha.stack.disks import identity, stacking
+from kvmha.stack.disks import identity, stacking, sysfs
 from kvmha.stack.resources.storage_watch import data_disks
 from kvmha.stack.storage.multipath.path_faults import SinglePath, sbd_notes
 
@@ -55,7 +55,11 @@ def _data_notes(spec: ClusterSpec, root: Path) -> Iterator[str]:
 
 def _target(disk: Path, root: Path) -> str:
     session = next((name for name in disk.parts if name.startswith("session")), "")
-    return _text(root / "sys/class/iscsi_session" / session / "targetname") if session else ""
+    return (
+        sysfs.attribute(root / "sys/class/iscsi_session" / session / "targetname")
+        if session
+        else ""
+    )
 
 
 def single_paths(spec: ClusterSpec, root: Path = _ROOT) -> list[SinglePath]:
@@ -63,11 +67,13 @@ def single_paths(spec: ClusterSpec, root: Path = _ROOT) -> list[SinglePath]:
     found = []
     for path in devices.paths(spec):
         disk = _disk(path, root)
-        wwid = identity.wwid(_text(disk / "dev"), root) if disk and not _is_map(disk) else ""
+        wwid = (
+            identity.wwid(sysfs.attribute(disk / "dev"), root) if disk and not _is_map(disk) else ""
+        )
         if not wwid:
             continue
         same = [link for link in root.glob(f"{_BLOCK}/*") if identity.wwid(link.name, root) == wwid]
-        maps = [_text(link / "dm/name") for link in same if _is_map(link)]
+        maps = [sysfs.attribute(link / "dm/name") for link in same if _is_map(link)]
         if len(same) > 1:
             found.append(SinglePath(path, wwid, len(same) - len(maps), next(iter(maps), "")))
     return found
@@ -79,7 +85,9 @@ def _disk(path: str, root: Path) -> Path | None:
     if not number:
         return None
     folder = (root / _BLOCK / number).resolve()
-    if _text(folder / "dm/uuid").startswith("part"):  # kpartx maps the partitions of a map
+    if sysfs.attribute(folder / "dm/uuid").startswith(
+        "part"
+    ):  # kpartx maps the partitions of a map
         return next((link.resolve() for link in folder.glob("slaves/*")), None)
     return folder.parent if (folder / "partition").exists() else folder
 
@@ -98,21 +106,14 @@ def _failover(path: Path, root: Path) -> int:
             )
             pings = _seconds(connection / "recv_tmo") + _seconds(connection / "ping_tmo")
             recovery = classes / "iscsi_session" / name / "recovery_tmo"
-            return 0 if _text(recovery) == "off" else pings + _seconds(recovery)
+            return 0 if sysfs.attribute(recovery) == "off" else pings + _seconds(recovery)
         if name.startswith("rport-"):
             port = classes / "fc_remote_ports" / name
-            is_off = _text(port / "fast_io_fail_tmo") == "off"
+            is_off = sysfs.attribute(port / "fast_io_fail_tmo") == "off"
             return _seconds(port / ("dev_loss_tmo" if is_off else "fast_io_fail_tmo"))
     return 0
 
 
 def _seconds(path: Path) -> int:
-    text = _text(path)
+    text = sysfs.attribute(path)
     return int(text) if text.isdecimal() else 0
-
-
-def _text(path: Path) -> str:
-    try:
-        return (files.read(path) or "").strip()
-    except OSError:  # the kernel refuses to tell of a connection that is down
-        return ""
