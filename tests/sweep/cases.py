@@ -39,6 +39,8 @@ except ModuleNotFoundError:  # release 1.1
 with tempfile.TemporaryDirectory() as name:
     system.install(folder := pathlib.Path(name))
     files = {{str(system.FOLDER / it.name): it.read_text() for it in folder.iterdir()}}
+if hasattr(system, "FENCE_AGENT"):  # since release 1.3
+    files["/usr/local/sbin/fence_kvmha"] = system.scripts.script("fence_kvmha")
 spec = load(json.load(sys.stdin))
 files["{GUEST_CHECK}"] = desired_monitor.script(spec, spec.vms[0])
 json.dump(files | {{desired_boot.PROGRAM: desired_boot.SCRIPT}}, sys.stdout)

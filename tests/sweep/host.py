@@ -15,7 +15,7 @@ from tests.sweep.namespaces import write
 from tests.sweep.standin_libvirt import StandinLibvirt
 from tests.sweep.standin_pacemaker import HERE, TARGET, THIRD, StandinPacemaker
 
-VM = "VirtualDomain"
+VM, FENCE = "VirtualDomain", "fence_kvmha"
 NOT_RUNNING, KILLED = 7, -9
 DISK = "/dev/disk/by-id/scsi-lab-vmstore"
 
@@ -128,6 +128,18 @@ class Host:
             "CIB_shadow_dir": "/tmp",
         }  # fmt: skip
         return self.machine.spawn([f"{FOLDER}/{agent}", *args], environment, "/run/output")
+
+    def fence(self, action: str, target: str, limit: float) -> int:
+        """Call the fence agent as Pacemaker's fencer does; return its status."""
+        self._expose(FENCE, action)
+        self.machine.note(f"== {FENCE} {action} {target}")
+        write("/run/input", f"action={action}\nplug={target}\n")
+        pid = self.machine.spawn([f"/usr/local/sbin/{FENCE}"], {}, "/run/output", "/run/input")
+        status, output = self.finish(pid, limit)
+        self.said.update(output.splitlines())
+        self.expect(status != KILLED, f"{action} does not end in time")
+        self.expect(not status or output, f"{action} fails without a reason")
+        return status
 
     def finish(self, pid: int, limit: float) -> tuple[int, str]:
         """Return status and output of the last launch, which is killed after ``limit`` seconds."""

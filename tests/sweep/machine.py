@@ -122,10 +122,12 @@ class Machine:
         if refusal:
             self.refusals[name] = refusal
 
-    def spawn(self, argv: list[str], environment: dict[str, str], output: str) -> int:
+    def spawn(
+        self, argv: list[str], environment: dict[str, str], output: str, source: str = "/dev/null"
+    ) -> int:
         """Start a program that is subject to the fault, and writes to the file ``output``."""
         write(output)
-        files = enumerate(["/dev/null", output, output])
+        files = enumerate([source, output, output])
         return os.posix_spawn(
             argv[0], argv, {"PATH": PATH, "LD_PRELOAD": f"{SHARED}/shim.so"} | environment,
             file_actions=[(os.POSIX_SPAWN_OPEN, *it, os.O_RDWR | os.O_APPEND, 0) for it in files],

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -443,6 +444,46 @@ def about(host: Host, agent: str) -> None:
     for action in ("meta-data", "validate-all", *further.get(agent, [])):
         status, _ = host.finish(host.launch(agent, action, timeout=30000), 30)
         host.expect(status != KILLED, f"{action} does not end in time")
+
+
+# -- The fence agent -------------------------------------------------------------------------------
+
+
+@scenario(fence_dead="fenced", fence_refused="the array refuses", fence_unanswered="")
+def fence(host: Host, answer: str) -> None:
+    """SBD waits for this agent, so it must end soon. The service is a stand-in."""
+    run, answered = Path(state.RUN), []
+    write(run / "dead-hosts", f"{THIRD}\n")
+    os.mkfifo(run / "fence-requests")
+    requests = os.open(run / "fence-requests", os.O_RDWR | os.O_NONBLOCK)
+
+    def serve() -> None:
+        with suppress(OSError):  # there is no request, or the agent has given up
+            _, target, agent = os.read(requests, 1000).decode().split()[-3:]
+            pipe = os.open(run / f"fence-answer.{agent}", os.O_WRONLY | os.O_NONBLOCK)
+            os.write(pipe, f"{answer}\n".encode())
+            os.close(pipe)
+            answered.append((target, answer))
+        host.machine.after(0.5, serve)
+
+    def fences(action: str, target: str = THIRD) -> bool:
+        answered.clear()
+        has_succeeded = not host.fence(action, target, 15)
+        is_true = (target, "fenced") in answered
+        host.expect(
+            is_true or not has_succeeded, f"{action} succeeds, and the host is not shut out"
+        )
+        return has_succeeded
+
+    if answer:
+        serve()
+    host.begin_fault()
+    for action in ("metadata", "validate-all", "monitor"):
+        host.expect(not host.fence(action, "", 15), f"{action} fails")
+    host.expect(not fences("reboot", TARGET), "a host that lives is shut out")
+    fences("off")
+    if answer == "fenced":
+        host.protects("the dead host is shut out", partial(fences, "reboot"), 1)
 
 
 # -- Services --------------------------------------------------------------------------------------

@@ -1461,16 +1461,20 @@ is_dead() {
     return 1
 }
 
-# Both pipes are opened for reading and writing, which never blocks.
+# Prints the service's answer. Both pipes are opened for reading and writing, which never blocks.
+ask_service() {
+    local pipe=$run/fence-answer.$$
+    local script='mkfifo -m 600 "$1" && exec 3<> "$1" 4<> "$2" &&
+        echo "$3" >&4 && read -r answer <&3 && echo "$answer"'
+    timeout --signal=KILL "$PATIENCE" sh -c "$script" sh "$pipe" "$run/fence-requests" "$action $host $$"
+    timeout --signal=KILL 1 rm -f "$pipe"
+}
+
 fence() {
-    local answer pipe=$run/fence-answer.$$
+    local answer
     if ! is_dead; then fail "$host is not silent on both the network and the SBD disks, so SBD fences it"; fi
-    trap 'rm -f "$run/fence-answer.$$"' EXIT
-    if ! mkfifo -m 600 "$pipe"; then fail "cannot create $pipe, so SBD fences $host"; fi
-    exec 3<> "$pipe" 4<> "$run/fence-requests"
-    echo "$action $host $$" >&4
-    if ! read -r -t "$PATIENCE" answer <&3; then answer="kvmha-network-wait does not respond"; fi
-    if [[ $answer != fenced ]]; then fail "SBD fences $host: $answer"; fi
+    answer=$(ask_service)
+    if [[ $answer != fenced ]]; then fail "SBD fences $host: ${answer:-kvmha-network-wait does not respond}"; fi
 }
 
 action=reboot host=
