@@ -69,6 +69,16 @@ class Array:
         self.lab.on(NAS)
 
     @contextmanager
+    def without_reservations(self, name: str) -> Iterator[None]:
+        """Let the LUN ``name`` reject all commands for reservations during the block."""
+        switch = f"/sys/kernel/config/target/core/iblock_0/{name}/attrib/emulate_pr"
+        self.machine.run(f"echo 0 >{switch}")
+        try:
+            yield
+        finally:
+            self.machine.run(f"echo 1 >{switch}")
+
+    @contextmanager
     def without_second_portal(self) -> Iterator[None]:
         """Let nothing answer at the second portal's address during the block."""
         self.machine.run(f"ip address delete {ADDRESSES[1]}/24 dev vec0")

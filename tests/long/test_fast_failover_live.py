@@ -9,6 +9,7 @@ from contextlib import contextmanager
 import pytest
 
 from kvmha.core.wait import pause
+from kvmha.stack.host.desired_runtime import FOLDER
 from kvmha.stack.services.network_wait import UNIT
 from lab import array
 from lab.array import Array
@@ -16,7 +17,7 @@ from tests.cluster import fast_failover as fast
 from tests.cluster.drilling import assert_nothing_left, assert_passed, drill
 from tests.cluster.network_outage import cut_all, cut_off, on_members, until_all, waited_out
 from tests.cluster.storage_loss import boots, recover, reset_since
-from tests.long.day_two import edited
+from tests.long.day_two import edited, run
 from tests.pieces import pillars
 
 pytestmark = pytest.mark.lab
@@ -215,6 +216,18 @@ def test_a_new_lun_is_covered_before_its_guest_starts(story):
             pillar |= {key: new[key] for key in ("storage", "vms")}
         story.deploy("allow=data_loss")
         assert paths_with_keys(story, "raw")
+
+
+def test_an_array_that_fails_the_proof_keeps_sbd_and_the_deployment_says_why(story):
+    with unharmed(story):
+        with Array(story.lab).without_reservations("sbd"):
+            on_members(story, f"rm {FOLDER}/proven-luns; systemctl restart {UNIT}")
+            with edited(story) as pillar:
+                pillar["vms"][0]["tags"] = ["changed"]
+            output = run(story, "deploy")
+            assert "fails the proof of reservations" in output and "is proven" not in output
+            assert "takes SBD's time" in run(story, "status")
+        on_members(story, f"systemctl restart {UNIT}")
 
 
 @pytest.mark.disrupts(hosts=1)

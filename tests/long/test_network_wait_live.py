@@ -140,4 +140,4 @@ def test_two_hosts_wait_too(story):
     with waited_out(story) as ask_for_locks:
         cut_all(story)
         ask_for_locks()
-        pause(60)
+        pause(OUTAGE // SECOND)

@@ -7,7 +7,9 @@ import time
 
 import pytest
 
+from kvmha.core.values import SECOND
 from kvmha.core.wait import pause
+from kvmha.stack.corosync.desired_network_wait import OUTAGE
 from tests.cluster.network_outage import cut_all, cut_off, journal, until_all, waited_out
 from tests.long.day_two import edited, run
 
@@ -41,7 +43,7 @@ def test_an_outage_with_and_without_the_server_costs_nothing(story):
     with waited_out(story) as ask_for_locks:
         cut_all(story, [node.name for node in story.nodes])
         ask_for_locks()
-        pause(60)
+        pause(OUTAGE // SECOND)
         story.lab.heal()
         cut_all(story)
         pause(30)
