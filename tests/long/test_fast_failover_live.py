@@ -89,6 +89,7 @@ def test_each_path_has_a_key_and_nothing_is_reserved(story):
     assert paths_with_keys(story) and fast.keys(story, "sbd") == []
     proofs = on_members(story, f"journalctl -u {UNIT} | grep -c 'proven on /dev/mapper/sbd'")
     assert all(int(count) for count in proofs.values())
+    assert all(story.succeeds(it, "stonith_admin --query fencing-reservation") for it in proofs)
 
 
 @pytest.mark.disrupts(hosts=1)

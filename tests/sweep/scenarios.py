@@ -478,7 +478,7 @@ def fence(host: Host, answer: str) -> None:
     if answer:
         serve()
     host.begin_fault()
-    for action in ("metadata", "validate-all", "monitor"):
+    for action in ("metadata", "validate-all", "monitor", "list"):
         host.expect(not host.fence(action, "", 15), f"{action} fails")
     host.expect(not fences("reboot", TARGET), "a host that lives is shut out")
     fences("off")

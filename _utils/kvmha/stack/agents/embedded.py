@@ -1491,7 +1491,9 @@ fi
 
 case $action in
     metadata) metadata ;;
-    monitor | validate-all) ;; # the status shows whether a host is ready
+    # The status shows whether a host is ready. On a host that does not run the resource,
+    # stonith_admin --query asks for the list in place of a monitor.
+    monitor | list | validate-all) ;;
     off | reboot) fence ;;
     *) fail "fence_kvmha has no action $action" ;;
 esac
