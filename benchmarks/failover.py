@@ -67,8 +67,8 @@ def _failover(story: Story) -> Phases:
     died = time.time()
     story.lab.off(host)
     phases = fast_failover.phases(story, host, VM, died)
-    guest.wait(after=last)
     recover(story)
+    guest.wait(after=last)
     return phases
 
 
