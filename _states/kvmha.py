@@ -26,6 +26,7 @@ from kvmha.operations.host.rolling_restart import on_master as restart
 from kvmha.operations.steps import surveying
 from kvmha.operations.steps.state_runs import run_states
 from kvmha.operations.vm.migration import on_master as migration
+from kvmha.stack.disks import rescan
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -164,14 +165,23 @@ def spec_valid(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
 def disks_present(name: str, spec: dict[str, Any] | None = None) -> dict[str, Any]:
     """Wait until udev and multipath provide all disks in the pillar on this node.
 
+    While one is missing, the iSCSI sessions are scanned for new LUNs.
+
     .. code-block:: yaml
 
         The disks are there:
           kvmha.disks_present: []
     """
+
+    def missing() -> list[str]:
+        reasons: list[str] = __salt__["kvmha.disks_missing"](spec)
+        if reasons and not __opts__["test"]:
+            rescan.find_new_luns()
+        return reasons
+
     return checked(
         name,
-        missing=lambda: __salt__["kvmha.disks_missing"](spec),
+        missing=missing,
         test=__opts__["test"],
         timeout=30,
         comment=lambda: "All disks are present.",

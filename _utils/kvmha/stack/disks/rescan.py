@@ -1,11 +1,13 @@
-"""Rescans enlarged LUNs on this node, since the kernel and multipath cache the old size."""
+"""Rescans the SAN on this node, since the kernel notices neither enlarged nor new LUNs."""
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
 from kvmha.core import files, values
 from kvmha.core.errors import KvmhaError
+from kvmha.core.in_parallel import at_once
 from kvmha.core.memo import cached_query
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
@@ -16,6 +18,7 @@ from kvmha.stack.disks.disk_sources import device_sizes
 
 _USABLE = ("", "running", "live")  # the state of a path: without one, of SCSI, of NVMe
 _CHECK_PATHS = "check that all paths are up: multipath -ll"
+_SCAN_SECONDS = 10.0  # a scan through a dead portal hangs
 
 
 def plan(spec: ClusterSpec) -> Plan:
@@ -49,6 +52,14 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
             raise KvmhaError(
                 text, hint="enlarge the LUN on the SAN first, and check that it is the right LUN"
             )
+
+
+def find_new_luns() -> None:
+    """Have each iSCSI session look for LUNs that were mapped after its login."""
+    names = (session.name for session in Path("/sys/class/iscsi_host").glob("host*"))
+    triggers = {name: Path("/sys/class/scsi_host", name, "scan").resolve() for name in names}
+    scans = {name: partial(files.set_value, file, "- - -") for name, file in triggers.items()}
+    at_once(scans, _SCAN_SECONDS)
 
 
 def foreseen_size(path: str) -> int:
