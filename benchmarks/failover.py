@@ -50,9 +50,10 @@ def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
     site = Site(pillars.on_array(3, "gfs"), array=("sbd", "vmstore", "gfs"))
     with site.opened("bench") as story:
         for method, failovers in results.failovers.items():
-            with edited(story) as pillar:
-                pillar["fencing"]["fast_failover"] = method == FAST
-            story.deploy()
+            if story.spec["fencing"]["fast_failover"] != (method == FAST):
+                with edited(story) as pillar:
+                    pillar["fencing"]["fast_failover"] = method == FAST
+                story.deploy()
             for _ in range(runs):
                 if method == FAST:
                     fast_failover.until_ready(story)
