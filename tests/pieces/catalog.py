@@ -70,8 +70,10 @@ CORE = (
           live(dead_board=REST, network_wait=REST),
           Site(pillars.on_both_filesystems(3), bmc=True, kernel="compiled")),
     Piece("fast-failover", "a dead host is fenced by reservations on LIO; nobody else is",
-          live(fast_failover=REST), Site(pillars.on_array(3, "gfs"), array=_LUNS), then=[
-        Part(live(fast_failover=["two_hosts"]), Site(pillars.on_array(2), nodes=2, array=_LUNS)),
+          live(fast_failover=REST),
+          Site(pillars.on_array(3, "gfs"), mem="1536M", array=_LUNS), then=[
+        Part(live(fast_failover=["two_hosts"]),
+             Site(pillars.on_array(2), nodes=2, mem="1536M", array=_LUNS)),
     ]),
     Piece("hosts", "maintenance with permission; a rolling patch and a reboot with live migration",
           live(disk_names=REST, maintenance=["a_paused_vm", "is_switched_off"], real_updates=REST,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+from collections.abc import Collection
 from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
@@ -181,11 +182,11 @@ def _run(nodes: Nodes, setting: Setting) -> DrillRecord:
         return Run(setting, effects, record).run()
 
 
-def _poll(nodes: Nodes, drill: Drill, *, disks_hang: bool = False) -> Snapshot:
+def _poll(nodes: Nodes, drill: Drill, asked: Collection[str], *, disks_hang: bool) -> Snapshot:
     aspects, began = LOCAL if disks_hang else _WATCHED, nodes.master.world.now()
     if any(step.fault == ABORT_MIGRATION for step in drill.steps):
         aspects |= {Aspect.SCHEDULE}  # a restart that has not begun yet
-    answers = nodes.try_until(for_all, nodes.minions, observe, aspects, seconds=nodes.deadline)
+    answers = nodes.try_until(for_all, asked, observe, aspects, seconds=nodes.deadline)
     return replace(gather.snapshot_of(nodes, answers), time=began)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Concatenate
+from typing import Any, Concatenate, NamedTuple
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.unknown import Unknown
@@ -28,11 +28,21 @@ def for_all(_answers: object) -> Mapping[str, Wait]:
     return {}
 
 
+class _Late(NamedTuple):
+    """A member that has been silent ``since`` that time, and last ``missed`` a poll then."""
+
+    since: float
+    missed: float
+
+    def is_due(self, now: float) -> bool:
+        return now - self.missed >= self.missed - self.since
+
+
 @dataclass
 class OverSalt:
     """The drill ``Backend`` for a real cluster, which calls the nodes through Salt.
 
-    ``drill`` is the ID of the drill's record, and ``poll`` takes a snapshot.
+    ``drill`` is the ID of the drill's record, and ``poll`` takes a snapshot by asking some nodes.
 
     A call normally waits for a busy node as long as other kvmha commands do. The shorter timeout
     ``deadlines.check`` applies to a node that did not respond to the last poll, or that a fault may
@@ -50,11 +60,26 @@ class OverSalt:
     _deaths: dict[str, float] = field(default_factory=dict)  # by each node's own clock
     _suspended: bool = False
     _silent: Collection[str] = ()
+    _late: Mapping[str, _Late] = field(default_factory=dict)
 
     def observe(self, *, disks_hang: bool = False) -> Snapshot:
-        """Return a new snapshot of all nodes."""
-        snapshot = self.poll(disks_hang=disks_hang)
+        """Return a new snapshot of all nodes.
+
+        A member that has missed a poll is probably overloaded, and still works on it. So it is left
+        alone for as long as it has been silent: polls that pile up can exhaust its memory.
+        """
+        began = self.clock()
+        asked = [
+            name for name in self._all if name not in self._late or self._late[name].is_due(began)
+        ]
+        snapshot = self.poll(asked, disks_hang=disks_hang)
         self._silent = [node.name for node in snapshot.nodes if not node.answered]
+        new = _Late(began, self.clock())
+        late = {it: self._late.get(it, new) for it in self._silent if snapshot.is_member(it)}
+        self._late = {
+            name: it._replace(missed=new.missed) if name in asked else it
+            for name, it in late.items()
+        }
         return snapshot
 
     def arm(self, seconds: float) -> Mapping[str, str]:

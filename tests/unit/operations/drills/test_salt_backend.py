@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import os
 import signal
+from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -61,6 +63,24 @@ def test_backend_is_whole():
     names = [name for name in vars(Backend) if not name.startswith("_")]
     assert "observe" in names
     assert [name for name in names if not hasattr(backend(Nodes()), name)] == []
+
+
+@pytest.mark.parametrize(("is_member", "polls"), [(True, 4), (False, 30)])
+def test_a_silent_member_is_polled_ever_less_until_it_answers(is_member, polls):
+    def poll(asked, **_):
+        times.append(times[-1] + 10)
+        received.extend(asked)
+        nodes = [SimpleNamespace(name=it, answered=it in asked and it != silent) for it in NAMES]
+        return SimpleNamespace(nodes=nodes, is_member=lambda _: is_member)
+
+    times, received, silent = [0.0], [], "n2"
+    made = replace(backend(Nodes()), poll=poll, clock=lambda: times[-1])
+    for _ in range(30):
+        made.observe()
+    assert [received.count(name) for name in NAMES] == [30, polls, 30]
+    silent = ""
+    made.observe()
+    assert all(node.answered for node in made.observe().nodes)
 
 
 def test_the_array_returns_to_one_node_by_healing_that_alone():
