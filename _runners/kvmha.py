@@ -18,6 +18,7 @@ import kvmha
 from kvmha.core import files, printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
+from kvmha.core.salt_commands import as_typed
 from kvmha.jobs import attendant, lock, progress
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.loading import virtual
@@ -441,4 +442,4 @@ def _show_progress(is_shown: bool) -> contextlib.AbstractContextManager[None]:
 
 def _print(text: str) -> None:
     if not __opts__.get("quiet"):
-        sys.stderr.write(f"{text}\n")
+        sys.stderr.write(f"{as_typed(text)}\n")

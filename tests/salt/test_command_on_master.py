@@ -34,7 +34,7 @@ def test_it_asks_on_a_terminal_and_nowhere_else(site):
     assert json.loads(key.with_name("names.json").read_text())["vms"] == ["web1"]
 
     key.unlink()
-    hint = re.search(r"confirm=\w+", refusal)[0]
+    hint = re.search(r"--confirm \w+", refusal)[0]
     assert json.loads(site.on_master(f"{KVMHA} take-over {hint} --json 2>/dev/null"))["changes"]
     assert key.read_bytes() == KEY
 

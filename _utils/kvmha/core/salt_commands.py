@@ -6,10 +6,32 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 # The Salt that hosts of SUSE Multi-Linux Manager have, told as that server's own states tell it.
 _BUNDLE = "/venv-salt-minion/"
 _PACKAGE = "/srv/salt/kvmha/code/"  # of kvmha on that server, which holds this file
+
+_rewordings: list[Callable[[str], str]] = []  # for all threads: a process is one typed command
+
+
+def as_typed(text: str) -> str:
+    """Return ``text`` for the screen, with its hints in the form of the command that was typed.
+
+    All hints are written for ``salt-run``, and stay so in data, files and messages.
+    """
+    return _rewordings[-1](text) if _rewordings else text
+
+
+@contextmanager
+def reworded_by(reword: Callable[[str], str]) -> Iterator[None]:
+    """Let ``as_typed`` use ``reword`` during the block."""
+    _rewordings.append(reword)
+    try:
+        yield
+    finally:
+        _rewordings.remove(reword)
 
 
 def salt_call() -> str:

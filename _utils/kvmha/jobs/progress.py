@@ -16,6 +16,7 @@ from importlib import import_module
 from typing import Any, TextIO
 
 from kvmha.core import printable
+from kvmha.core.salt_commands import as_typed
 
 _displays: list[_Display] = []  # those that are shown now, one within another
 SILENCE = 25.0  # seconds without a line, after which a command says what it waits for
@@ -44,7 +45,7 @@ def say(text: str, seconds: float) -> None:
 
 
 def _print(text: str, seconds: float) -> None:
-    _now.printed = time.monotonic()
+    _now.printed, text = time.monotonic(), as_typed(text)
     line = printable.indented(f"[{seconds:6.1f} s] {text}", 11)
     if _displays:
         _displays[-1].print_line(line, text)

@@ -9,6 +9,8 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
+from kvmha.core.salt_commands import as_typed
+
 
 @dataclass
 class Notices:
@@ -43,4 +45,4 @@ def tell(line: str) -> None:
     if line not in notices.lines:
         notices.lines.append(line)
         if notices.are_printed:
-            sys.stderr.write(f"warning: {line}\n")
+            sys.stderr.write(f"warning: {as_typed(line)}\n")

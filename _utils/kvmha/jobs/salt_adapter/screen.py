@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from kvmha.core import printable
+from kvmha.core.salt_commands import as_typed
+
 _TEXTS = ("plan", "status", "explanation", "drift", "diff", "text")
 _OPTIONAL = ("problems", "warnings")
 
@@ -15,6 +18,7 @@ def for_people(answer: Any, opts: Mapping[str, Any]) -> Any:
     A failure gets the form that ``state.orchestrate`` returns, the only one in which Salt takes an
     exit status from a key that it does not print. Its outputter passes a text through.
     """
+    answer = printable.data(answer, as_typed)
     if not isinstance(answer, dict) or "retcode" not in answer:
         return answer
     rest = {key: value for key, value in answer.items() if value or key not in _OPTIONAL}

@@ -7,6 +7,7 @@ import difflib
 import json
 import re
 import shlex
+import sys
 import textwrap
 from collections.abc import Collection, Mapping, Sequence
 from itertools import takewhile
@@ -39,6 +40,11 @@ class Parser(argparse.ArgumentParser):
     def actions(self) -> Sequence[argparse.Action]:
         """The declared arguments."""
         return self._actions
+
+
+def is_on_terminal() -> bool:
+    """Return True if the command can ask its user."""
+    return all(stream and stream.isatty() for stream in (sys.stdin, sys.stderr))
 
 
 def declare(parser: Parser, verb: Verb) -> None:

@@ -5,15 +5,17 @@ from __future__ import annotations
 
 import argparse
 import difflib
+import functools
 import json
 import os
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from kvmha import __version__, loader
 from kvmha.core.errors import KvmhaError
+from kvmha.core.salt_commands import as_typed, reworded_by
 from kvmha.operations.cli import arguments
 from kvmha.operations.cli.arguments import Parser, WrongUsage
 from kvmha.operations.cli.runner_verbs import Verb, dashed, names_in, text, verb_in
@@ -76,10 +78,26 @@ def _dispatch(argv: Sequence[str], verbs: Verbs) -> int:
         case ["help" | "-h" | "--help", name, *_]:
             return _dispatch([name, "--help"], verbs)
         case [name, *words] if dashed(name) in verbs:
-            return _run(dashed(name), words, verbs)
+            with reworded_by(_rewording(dashed(name), verbs)):
+                return _run(dashed(name), words, verbs)
         case [name, *_]:
             raise WrongUsage(f"{name!r} is not a verb", hint=_instead_of(name, verbs))
     return 0
+
+
+def _rewording(typed: str, verbs: Verbs) -> Callable[[str], str]:
+    """Return the function that gives the hints of the verb ``typed`` the form of this command."""
+
+    @functools.cache
+    def verb_named(name: str) -> Verb | None:
+        return read_verb(name, verbs) if name in verbs else None
+
+    def reword(text: str) -> str:
+        from kvmha.operations.cli.hints import Hints
+
+        return Hints(typed, verb_named, asks=arguments.is_on_terminal()).reword(text)
+
+    return reword
 
 
 def _instead_of(name: str, verbs: Verbs) -> str:
@@ -134,7 +152,8 @@ def _check(options: argparse.Namespace) -> int:
         hint = "install kvmha with pip, which adds lxml and PyYAML"
         raise KvmhaError(f"{sys.executable} has no module {error.name}", hint=hint) from None
     answer = check_files(options.files, is_short=not options.out)
-    sys.stdout.write(f"{json.dumps(answer, indent=4) if options.out else text(answer)}\n")
+    shown = json.dumps(answer, indent=4) if options.out else as_typed(text(answer))
+    sys.stdout.write(f"{shown}\n")
     return int(answer["retcode"])
 
 

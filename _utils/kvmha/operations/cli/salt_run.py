@@ -15,9 +15,10 @@ from importlib.util import find_spec
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import seldom_collected
-from kvmha.core.salt_commands import fetch_modules
+from kvmha.core.salt_commands import as_typed, fetch_modules
 from kvmha.jobs import attendant
 from kvmha.operations.cli import completion
+from kvmha.operations.cli.arguments import is_on_terminal
 
 
 def run(words: Sequence[str], options: argparse.Namespace) -> None:
@@ -48,7 +49,7 @@ def run_on_hosts(verb: str, options: argparse.Namespace) -> None:
         answer = perform(opts, verb, options)
         status = answer["retcode"]
         text = "\n".join(answer["problems" if status else "lines"])
-        display_output(answer if options.out else text, opts=opts)
+        display_output(answer if options.out else as_typed(text), opts=opts)
         salt_run.exit(status)
 
 
@@ -62,8 +63,7 @@ def _as_salt_run(words: Sequence[str], options: argparse.Namespace) -> Iterator[
     # By this name, runner functions know that the call is local: see ``own_path``.
     sys.argv = ["salt-run", *(f"--{key}={it}" for key, it in passed.items() if it), *words]
     confirms = getattr(options, "yes", False)
-    is_terminal = all(stream and stream.isatty() for stream in (sys.stdin, sys.stderr))
-    user = attendant.Attendant(_answer if is_terminal and not confirms else None, confirms)
+    user = attendant.Attendant(_answer if is_on_terminal() and not confirms else None, confirms)
     try:
         with attendant.present(user):
             yield
@@ -88,6 +88,6 @@ def _import_salt() -> None:
 
 def _answer(question: str) -> str:
     termios.tcflush(sys.stdin, termios.TCIFLUSH)  # what was typed ahead is no answer
-    sys.stderr.write(printable.text(question))
+    sys.stderr.write(printable.text(as_typed(question)))
     sys.stderr.flush()
     return sys.stdin.readline()
