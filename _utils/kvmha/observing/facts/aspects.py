@@ -109,6 +109,7 @@ class Host:
     mounts: tuple[str, ...] = ()
     held: bool = False  # its cluster services are masked
     boot_wait: str = ""  # why they have not started since it booted
+    start_delay: int = 0  # the seconds that are left of SBD's start delay
     power_cuts: Mapping[str, int] = field(default_factory=dict)
     failed_migrations: Mapping[str, int] = field(default_factory=dict)
     failing_guests: Mapping[str, str] = field(default_factory=dict)

@@ -8,7 +8,8 @@ from dataclasses import replace
 from kvmha.core.errors import Problem
 from kvmha.core.plan import DEPLOY
 from kvmha.core.printable import short
-from kvmha.core.values import age
+from kvmha.core.values import age, duration
+from kvmha.model import timeouts
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import (
     Authkey,
@@ -71,9 +72,18 @@ def _without_corosync(status: Status) -> Iterator[Problem]:
         if own.running or (host and host.held):
             continue
         text, hint = "corosync is not running", "run journalctl -b -u corosync -u sbd on the node"
-        if host and host.boot_wait:
+        if delayed := _delayed(status.snapshot.node(name)):
+            text, hint = delayed, ""
+        elif host and host.boot_wait:
             text, hint = f"the cluster services {host.boot_wait}", WAITING_HINT
         yield Problem(name, text, hint, "COROSYNC_STOPPED")
+
+
+def _delayed(node: ObservedNode) -> str:
+    """Return when ``node`` joins, if it waits for SBD's start delay."""
+    if not ((host := known(node.host)) and host.start_delay):
+        return ""
+    return f"waits for SBD's start delay, and joins by itself in about {host.start_delay} s"
 
 
 def _effect_on_vms(status: Status, away: list[str]) -> str:
@@ -168,7 +178,8 @@ def pacemaker(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     }
     for name, crm in crms.items():
         if not crm.running:
-            yield Problem(name, "Pacemaker is not running", code="PACEMAKER_STOPPED")
+            text = _delayed(snapshot.node(name)) or "Pacemaker is not running"
+            yield Problem(name, text, code="PACEMAKER_STOPPED")
         elif not crm.dc:
             yield Problem(name, "Pacemaker has no DC", code="NO_DC")
     for part in status.partitions:
@@ -215,7 +226,7 @@ def links(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
             yield Problem("", text, code="LINK_DOWN")
 
 
-def fencing(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
+def fencing(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     """Report disabled fencing, unclean nodes, inactive fencing devices and SBD failures."""
     for observer, view in status.snapshot.views.items():
         names = ("stonith_enabled", "fencing_enabled")  # until, and since Pacemaker 3.0.2
@@ -228,14 +239,15 @@ def fencing(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
                 text = f"fencing device {device.resource} is not active on any node"
                 yield Problem("", text, code="FENCING_DEVICE_DOWN")
     for node in status.snapshot.nodes:
-        if node.runs_corosync and (watchdog := known(node.watchdog)) and watchdog.sbd is False:
+        is_due = node.runs_corosync and not _delayed(node)
+        if is_due and (watchdog := known(node.watchdog)) and watchdog.sbd is False:
             hint = "run journalctl -b -u sbd on the node"
             yield Problem(node.name, "sbd is not running", hint, "SBD_STOPPED")
         if _is_lost(node):
             yield from _unreadable(node)
             text = f"{node.name} cannot fence with SBD: too few SBD disks are readable"
             yield Problem("", text, code="SBD_DISKS_LOST")
-        yield from _slots(node, {other.name: _disks(other) for other in status.snapshot.nodes})
+        yield from _slots(spec, status.snapshot, node)
 
 
 def fencing_failed(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
@@ -275,12 +287,13 @@ def _unreadable(node: ObservedNode) -> Iterator[Problem]:
         yield Problem(node.name, f"SBD disk {disk}: {reason}", code="SBD_DISK_UNREADABLE")
 
 
-def _slots(node: ObservedNode, judged: dict[str, set[str]]) -> Iterator[Problem]:
+def _slots(spec: ClusterSpec, snapshot: Snapshot, node: ObservedNode) -> Iterator[Problem]:
     """Report SBD disks on which ``node`` has no slot, and slots that hold a message.
 
-    ``judged`` maps each checked node to the SBD disks that it uses. A message is ignored if it is
-    addressed to a host that was removed, is out of service, or uses other disks.
+    A message is ignored if it is addressed to a host that was removed, is out of service, or uses
+    other disks. A host in its start delay is about to clear its slot.
     """
+    judged = {other.name: _disks(other) for other in snapshot.nodes if not _delayed(other)}
     for disk, slots in read.slots.items() if (read := known(node.sbd_disks)) else ():
         if node.name not in slots:
             text = f"{node.name} has no slot on SBD disk {disk}"
@@ -288,7 +301,14 @@ def _slots(node: ObservedNode, judged: dict[str, set[str]]) -> Iterator[Problem]
         for name, message in slots.items():
             if message != "clear" and name in judged and disk in (judged[name] or {disk}):
                 text = f"SBD slot of {name} on {disk} holds the message {message}"
-                yield Problem("", text, code="SBD_MESSAGE")
+                is_fenced = message == "reset" and not snapshot.is_member(name)
+                hint = _after_reset(spec, name) if is_fenced else ""
+                yield Problem("", text, hint, "SBD_MESSAGE")
+
+
+def _after_reset(spec: ClusterSpec, name: str) -> str:
+    delay = duration(timeouts.derive(spec).delay_start)
+    return f"leave it: {name} is fenced, clears its slot itself, and joins {delay} after its boot"
 
 
 def files(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:

@@ -18,6 +18,7 @@ from kvmha.observing.readers.incidents import failed_migrations, power_cuts
 from kvmha.observing.readers.look import Look
 from kvmha.stack.corosync import format_conf as corosync_conf
 from kvmha.stack.corosync import format_tools as corosync_tools
+from kvmha.stack.fencing import start_delay
 from kvmha.stack.host import boot, services
 from kvmha.stack.host import host as host_host
 from kvmha.stack.node_calls import at_work
@@ -90,15 +91,16 @@ def hypervisor(look: Look) -> Hypervisor:
     )
 
 
-def host(_look: Look) -> Host:
+def host(look: Look) -> Host:
     """Read the kernel's tables and the records in /run."""
-    mounts = host_host.mounts()
+    mounts, uptime = host_host.mounts(), host_host.uptime()
     return Host(
-        uptime=host_host.uptime(),
+        uptime=uptime,
         addresses=addresses(),
         mounts=tuple(sorted(at for at, it in mounts.items() if it["device"].startswith("/"))),
         held=services.is_masked("pacemaker"),
         boot_wait=boot.reason(),
+        start_delay=start_delay.seconds_left(uptime) if look.spec.fencing.sbd else 0,
         power_cuts=power_cuts(),
         failed_migrations=failed_migrations(),
         failing_guests=failing_guests.reasons(),

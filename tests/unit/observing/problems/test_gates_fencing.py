@@ -9,7 +9,7 @@ from kvmha.observing.problems.checks import status
 from kvmha.operations.steps import preflight
 from kvmha.stack.pillar import load
 from tests.support.observed import snapshot_from
-from tests.support.seen import NAMES, STORE, hosts, lines
+from tests.support.seen import NAMES, SBD, STORE, hosts, lines
 
 DISKS = [f"/dev/disk/by-id/sbd{number}" for number in range(3)]
 
@@ -104,3 +104,35 @@ def test_a_qdevice_has_to_vote(example, changed, healthy):
     for answer in healthy.values():
         answer["votes"] = 4
     assert lines(spec, healthy, "quorate") == []
+
+
+def after_fencing(healthy, answer):
+    """Return the answers once ha-host3 is fenced, with its own ``answer``."""
+    for other in healthy.values():
+        other |= {"members": NAMES[:2], "online": NAMES[:2], "votes": 2}
+        other["slots"][SBD]["ha-host3"] = "reset"
+    return healthy | {"ha-host3": answer}
+
+
+def test_a_fenced_host_in_its_start_delay_needs_no_repair(spec, healthy):
+    answers = after_fencing(healthy, {"answered": True, "start_delay": 23})
+    judged = status(spec, snapshot_from(spec, answers, 0.0))
+    assert judged.problems[:2] == (
+        "ha-host3: waits for SBD's start delay, and joins by itself in about 23 s",
+        "ha-host3: not a member of the cluster; the VMs are safe: they run on the other nodes",
+    )
+    assert judged.problem_codes == ("COROSYNC_STOPPED", "NODE_AWAY")
+    assert lines(spec, answers, "quorate")
+
+
+def test_a_fenced_host_that_is_still_down_is_expected_after_its_boot(spec, healthy):
+    (line,) = (it for it in lines(spec, after_fencing(healthy, None)) if "SBD slot" in it)
+    assert line.endswith(
+        "ha-host3 is fenced, clears its slot itself, and joins 52s after its boot)"
+    )
+
+
+def test_without_disks_the_start_delay_holds_back_only_pacemaker(spec, healthy):
+    healthy["ha-host3"] |= {"pacemaker": False, "sbd": False, "start_delay": 9}
+    expected = "ha-host3: waits for SBD's start delay, and joins by itself in about 9 s"
+    assert lines(spec, healthy, "fencing") == [expected]

@@ -1,16 +1,19 @@
-"""Which starts of the cluster services leave out SBD's delay."""
+"""Which starts of the cluster services leave out SBD's delay, and how much of it is left."""
 
 from __future__ import annotations
+
+import subprocess
 
 import pytest
 
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
+from kvmha.core.wait import eventually
 from kvmha.operations.host.maintenance import on_node as maintenance
 from kvmha.stack.fencing import start_delay
 from kvmha.stack.handlers import StepContext
 from kvmha.stack.handlers.services import Services
-from kvmha.stack.host import host
+from kvmha.stack.host import host, processes
 from kvmha.stack.node_calls import Minion
 from kvmha.stack.pillar.document import PLANNED, digest, own_document
 from kvmha.stack.services import cluster_services
@@ -56,3 +59,27 @@ def test_only_a_new_host_of_a_new_cluster_skips_it_in_a_deployment(start):
 
 def test_the_master_decides_after_a_maintenance(start):
     assert start(delay=False) and not start(delay=True)
+
+
+@pytest.mark.parametrize(
+    ("verb", "delay", "left"), [("watch", "900", 900), ("list", "900", 0), ("watch", "no", 0)]
+)
+def test_the_rest_of_the_delay_is_read_from_a_sleeping_sbd(
+    tmp_path, monkeypatch, verb, delay, left
+):
+    """A shell stands in for sbd, which could reset this machine."""
+    (program := tmp_path / "sbd").symlink_to("/bin/sh")
+    monkeypatch.setattr(start_delay, "_PID_FILE", pid_file := tmp_path / "sbd.pid")
+    argv, began = [program, "-c", "read line", verb], host.uptime()
+    with subprocess.Popen(argv, env={"SBD_DELAY_START": delay}, stdin=subprocess.PIPE) as sbd:
+        (own,) = (it for it in processes.processes() if it.name == str(sbd.pid))
+        eventually(lambda: "" if (own / "environ").read_bytes() else "it starts", timeout=60)
+        monkeypatch.setattr(processes, "processes", lambda: [own])
+        assert (
+            start_delay.seconds_left(host.uptime() + 1)
+            <= left
+            <= start_delay.seconds_left(began - 1)
+        )
+        assert start_delay.seconds_left(host.uptime() + 901) == 0
+        pid_file.touch()
+        assert start_delay.seconds_left(began) == 0
