@@ -40,6 +40,7 @@ class Job:
     * ``node``: the host that the command names.
     * ``allowed``: the permitted disruption, which the job runner limits to that of the preview.
     * ``command``: the command line, which the job runner sets.
+    * ``title``: the job's name for people, such as "the backup of web1".
     * ``focus``: the VMs that the command is about, if any. The snapshot may then lack the nodes
       that are unrelated to these VMs.
     """
@@ -53,6 +54,7 @@ class Job:
     needs: frozenset[Aspect] = USUAL
     node: str = ""
     focus: Focus | None = None
+    title: str = ""
     _first: Mapping[str, FirstLook] = field(default_factory=dict)  # until something may change
     _reported_cuts: set[str] = field(default_factory=set)  # nodes that reported forced stops
 
@@ -96,6 +98,7 @@ class Job:
             needs=BASIC.union(needs),
             node=node,
             focus=focus,
+            title=title,
         )
         marks = (
             {} if test else {it.name: lock.marks_of(master, it.minion_id) for it in cluster.nodes}

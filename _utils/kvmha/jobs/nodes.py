@@ -236,9 +236,13 @@ class Nodes:
                 awaited.last_told = line
 
         marks = lock.mark_at_work(self.master, names) if function.startswith(AT_WORK) else {}
-        awaited = waiting.Awaited(names)
+        awaited = waiting.Awaited(names, only_looks=function in _READ_ONLY_FUNCTIONS)
         with progress.awaiting(awaited.text), world.start([*names], function, kwargs, tell) as job:
+            if command and not awaited.only_looks:
+                command.under_way = commands.UnderWay(awaited, function == "kvmha_job.task")
             replies = waiting.collect(job, world.clock, deadlines, self.limit, awaited)
+        if command and not awaited.only_looks:
+            command.under_way = None
         for minion in marks.keys() & replies.keys():
             if replies[minion] != waiting.UNSIGNED:
                 files.remove(marks[minion])

@@ -24,11 +24,12 @@ SILENCE = 25.0  # seconds without a line, after which a command says what it wai
 
 @dataclass
 class _Command:
-    """The last ``line`` of the running command, and its ``waits``. Times are monotonic."""
+    """The running command's ``stage``, last ``line`` and ``waits``. Times are monotonic."""
 
     began: float = 0.0
     printed: float = 0.0
     line: str = ""
+    stage: str = ""
     waits: list[Callable[[], str] | None] = field(default_factory=list)
 
 
@@ -41,7 +42,14 @@ def say(text: str, seconds: float) -> None:
     Goes through the display that is shown, if there is one.
     """
     _now.began, _now.line = time.monotonic() - seconds, text
+    if not text.startswith(" "):
+        _now.stage = text
     _print(text, seconds)
+
+
+def begin_stage(text: str) -> None:
+    """Begin a stage that gets no line, unless it lasts long enough for ``reminders``."""
+    _now.stage = _now.line = text
 
 
 def _print(text: str, seconds: float) -> None:
@@ -66,10 +74,10 @@ def awaiting(reason: Callable[[], str] | None) -> Iterator[None]:
 
 @contextlib.contextmanager
 def reminders(*, is_quiet: bool) -> Iterator[None]:
-    """Print the reasons of all waits, or else the last line, whenever nothing else is printed."""
+    """Print what is being done and waited for, whenever nothing else is printed."""
     ended = threading.Event()
     _now.began = _now.printed = time.monotonic()
-    _now.line = "preparing the command"
+    _now.stage, _now.line = "", "preparing the command"
 
     def remind() -> None:
         while not is_quiet and not ended.wait(_now.printed + SILENCE - time.monotonic()):
@@ -77,8 +85,7 @@ def reminders(*, is_quiet: bool) -> Iterator[None]:
             if None in waits:
                 _now.printed = now
             elif now >= _now.printed + SILENCE:
-                reasons = "; ".join(filter(None, (reason() for reason in waits if reason)))
-                text = f"still waiting: {reasons}" if reasons else f"still at: {_now.line.strip()}"
+                text = _reminder([text for reason in waits if reason and (text := reason())])
                 _print(f"  {printable.short(printable.line(text), 300)}", now - _now.began)
 
     thread = threading.Thread(target=remind, daemon=True)
@@ -88,6 +95,12 @@ def reminders(*, is_quiet: bool) -> Iterator[None]:
     finally:
         ended.set()
         thread.join()
+
+
+def _reminder(reasons: list[str]) -> str:
+    if not reasons:
+        return f"still at: {_now.line.strip()}"
+    return "; ".join([f"still at: {_now.stage}", *reasons] if _now.stage else reasons)
 
 
 def note(text: str) -> None:

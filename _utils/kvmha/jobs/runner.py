@@ -61,6 +61,7 @@ class Work:
     * ``closing``: a function that returns the last notes of the result.
     * ``seconds``: the longest that the work may take, to fit it into a maintenance window.
     * ``named``: the VMs that the user has named, for a job that has no ``Focus`` to list them.
+    * ``is_task``: the only step is a task, so the nodes finish the job even if the command ends.
     """
 
     steps: Sequence[JobStep] = ()
@@ -73,6 +74,7 @@ class Work:
     closing: Callable[[], Iterable[str]] = tuple
     seconds: float = 0.0
     named: Sequence[str] = ()
+    is_task: bool = False
 
 
 def run(
@@ -141,17 +143,24 @@ def run(
     ):
         job.look(needs)  # power cuts are counted from a host's first answer
     gaps = work.backup(master) if work.backup else Plan()
+    done = _perform_work(job, work)
+    closing = tuple(work.closing())  # first, since it may look at the nodes again
+    notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
+    return replace(done, base=todo.base, notes=notes, impact=()).to_dict()
+
+
+def _perform_work(job: Job, work: Work) -> Plan:
+    """Perform the steps of ``work``; an error says how to continue."""
+    if work.is_task:
+        commands.leaves_to_task(job.title)
     try:
-        with incidents.told_with_errors(master):
-            done = perform(job, work.steps)
+        with incidents.told_with_errors(job.master):
+            return perform(job, work.steps)
     except Refused:
         raise
     except KvmhaError as error:
         advice = "See salt-run kvmha.status, and repeat the command to continue."
         raise KvmhaError(f"{error}\n{advice}") from None
-    closing = tuple(work.closing())  # first, since it may look at the nodes again
-    notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
-    return replace(done, base=todo.base, notes=notes, impact=()).to_dict()
 
 
 def preview(steps: Sequence[JobStep]) -> Plan:
@@ -180,6 +189,8 @@ def perform(job: Job, steps: Iterable[JobStep]) -> Plan:
     for step in steps:
         if step.title:
             job.master.progress(step.title)
+        elif job.title:
+            progress.begin_stage(job.title)
         try:
             result = step.act()
             if step.gate:

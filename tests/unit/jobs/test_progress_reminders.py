@@ -23,6 +23,12 @@ def test_silence_is_broken_unless_the_user_asked_for_the_wait(monkeypatch):
         until_printed("still at: packages: installing")
         awaited = Awaited({"h1.example": "h1"}, ["h1.example"])
         with progress.awaiting(awaited.text):
-            until_printed("still waiting: no result from h1 yet\n")
+            until_printed("still at: packages: installing; waiting for h1 to finish\n")
             awaited.last_told = "h1.example: db1 is migrating"
-            until_printed("h1 yet; last heard from h1.example: db1 is migrating")
+            until_printed("h1 to finish; last heard from h1.example: db1 is migrating")
+            progress.begin_stage("the restore of web1")
+            progress.say("  a remark", 0)
+            until_printed("still at: the restore of web1; waiting for h1 to finish")
+    awaited = Awaited({"h1.example": "h1"}, ["h1.example"], only_looks=True)
+    with progress.reminders(is_quiet=False), progress.awaiting(awaited.text):
+        until_printed("s]   reading the state of h1\n")

@@ -15,9 +15,10 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of
 from kvmha.jobs.salt_adapter.sealed_lines import SealedLines, Sealer
+from kvmha.jobs.salt_adapter.waiting import Awaited
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.history.caller import Caller
-from kvmha.stack.history.entry import COMMAND, DONE, FAILED, REFUSED
+from kvmha.stack.history.entry import COMMAND, DONE, FAILED, INTERRUPTED, REFUSED
 from kvmha.stack.history.recording import Recording, harmless, local_user
 from kvmha.stack.history.store import Batch, Store
 from kvmha.stack.pillar.document import secrets_of
@@ -37,12 +38,25 @@ class Rider:
     lines: SealedLines = field(default_factory=SealedLines)
 
 
+@immutable
+class UnderWay:
+    """A changing call that the ``awaited`` nodes have yet to answer. It outlasts the command."""
+
+    awaited: Awaited
+    is_task: bool
+
+
 class Command(Recording):
-    """A command on the master. ``post`` sends lines to the nodes, once one of them has answered."""
+    """A command on the master. ``post`` sends lines to the nodes, once one of them has answered.
+
+    ``rest`` is the title of its job while a task would complete that job without the master.
+    """
 
     def __init__(self, opts: Mapping[str, Any], text: str, by: Caller, vms: Iterable[str]) -> None:
         super().__init__(COMMAND, text, by, vms)
         self.post: Callable[[SealedLines], None] | None = None
+        self.under_way: UnderWay | None = None
+        self.rest = ""
         self.hidden: frozenset[str] = frozenset()
         self.has_acted = self.is_refused = False
         self._cache, self._by = str(opts.get("cachedir", "")), by
@@ -81,6 +95,21 @@ class Command(Recording):
         lines = harmless(lambda: self._sealer.seal(self._riding, nodes), seconds=10)
         return {"kvmha": serialize.to_dict(Rider(self._by, lines or SealedLines()))}
 
+    def aftermath(self) -> tuple[str, str]:
+        """Return what continues if the command ends now, and the next step; either may be empty."""
+        repeat = "repeat the command to do what is left"
+        if not self.has_acted:
+            return "nothing was changed", ""
+        if not (call := self.under_way):
+            return "", repeat
+        nodes = call.awaited.nodes or ", ".join(call.awaited.names.values())
+        if not call.is_task:
+            hint = "see salt-run kvmha.status, and repeat the command if anything is left"
+            return f"the current step continues on {nodes}", hint
+        if self.rest:
+            return f"{self.rest} continues on {nodes}", "see salt-run kvmha.tasks"
+        return f"a task continues on {nodes}", f"see salt-run kvmha.tasks; afterwards, {repeat}"
+
     def end(self, outcome: str, detail: str = "") -> None:
         """Also tell the nodes."""
         if self.entry.ended:
@@ -89,6 +118,8 @@ class Command(Recording):
             self.keep_in(Store.of_master(self._cache))
         if outcome == FAILED and self.is_refused and not self.has_acted:
             outcome = REFUSED
+        if outcome == INTERRUPTED:
+            detail = self.aftermath()[0]
         lines = secrets.without_values(detail, self.hidden).splitlines()
         super().end(outcome, " ".join(secrets.shown("", it.strip()) or "" for it in lines))
         if (store := self.store) and (post := self.post):
@@ -111,6 +142,22 @@ def acts(data: object = None) -> None:
         command.concerns(data)
 
 
+def leaves_to_task(title: str) -> None:
+    """Note that the next task is all that is left of the job ``title``.
+
+    A job within another job is ignored, since more may follow it.
+    """
+    if (command := current()) and not command.has_acted:
+        command.rest = title
+
+
+def interruption(signal: str) -> str:
+    """Return the error for the latest command of this thread, which ``signal`` has ended."""
+    command: Command | None = getattr(_thread, "latest", None)
+    state, hint = command.aftermath() if command else ("", "")
+    return str(KvmhaError("; ".join(filter(None, [f"interrupted by {signal}", state])), hint=hint))
+
+
 def refuse() -> None:
     """Let the failure of the current command count as a refusal, unless it has acted."""
     if command := current():
@@ -131,7 +178,7 @@ def recorded(function: Callable[..., Any], run: Callable[..., Any]) -> Callable[
     """Return ``run``, which calls the runner ``function``, with a record of changing calls."""
 
     def call(*args: Any, **given: Any) -> Any:
-        work = partial(run, *args, **given)
+        work, _thread.latest = partial(run, *args, **given), None
         if not _is_changing(function, given):
             return work()
         return record(function.__globals__, function.__name__, given, work)
@@ -186,7 +233,7 @@ def _performing(command: Command) -> Iterator[Command]:
         with command.ending():
             yield command
     finally:
-        _thread.command = before
+        _thread.command, _thread.latest = before, command
 
 
 def _is_changing(function: Callable[..., Any], given: Mapping[str, Any]) -> bool:

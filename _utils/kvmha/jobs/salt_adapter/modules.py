@@ -63,7 +63,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
     keywords. If they were left to Salt, ``salt-run`` would exit with 0, and salt-api would drop
     them silently.
     """
-    from kvmha.jobs.salt_adapter.commands import recorded  # noqa: PLC0415 - ADR 80
+    from kvmha.jobs.salt_adapter.commands import interruption, recorded  # noqa: PLC0415 - ADR 80
 
     signature = inspect.signature(function)
     vars(function)["__signature__"] = open_to_any(signature)
@@ -94,8 +94,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
         with signals.noted() as received, asked.watched():
             answer = asked.explained(run(*listed, **given))
         if received and isinstance(answer, dict) and answer.get("retcode"):
-            hint = "repeat the command to do what is left"
-            return failed(f"interrupted by {received[0]} (hint: {hint})")
+            return failed(interruption(received[0]))
         return answer
 
     @functools.wraps(function)

@@ -44,14 +44,21 @@ class Awaited:
     names: Mapping[str, str]
     minions: Collection[str] = ()
     last_told: str = ""  # a node's latest word on its work, unless that was printed
+    only_looks: bool = False
+
+    @property
+    def nodes(self) -> str:
+        """The names of the nodes, as text."""
+        return ", ".join(self.names[minion] for minion in self.minions)
 
     def text(self) -> str:
         """Return that for a progress line."""
-        nodes = ", ".join(self.names[minion] for minion in self.minions)
-        if not nodes:
+        if not self.minions:
             return "the Salt master publishes a job"
         heard = f"; last heard from {self.last_told}" if self.last_told else ""
-        return f"no result from {nodes} yet{heard}"
+        if self.only_looks:
+            return f"reading the state of {self.nodes}{heard}"
+        return f"waiting for {self.nodes} to finish{heard}"
 
 
 def collect(

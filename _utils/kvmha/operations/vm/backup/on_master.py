@@ -62,7 +62,7 @@ def _plan_backup(job: Job, vms: Sequence[str], full: bool) -> Work:
             raise KvmhaError("\n".join([*(change.text() for change in done.changes), *errors]))
         return done
 
-    return Work([JobStep(todo, _perform, f"backing up {', '.join(vms)}")])
+    return Work([JobStep(todo, _perform, f"backing up {', '.join(vms)}")], is_task=True)
 
 
 def delete(
@@ -83,7 +83,8 @@ def delete(
         todo = job.ask(host, node.plan_deletion, *request)
         step = JobStep(todo, lambda: job.task(host, node.delete, *request, todo.digest))
         doomed = ", ".join(change.address.rpartition(":")[2] for change in todo.changes)
-        return Work([step], confirm=vm if todo else "", effect=f"deletes {doomed} of {vm}")
+        effect = f"deletes {doomed} of {vm}"
+        return Work([step], confirm=vm if todo else "", effect=effect, is_task=True)
 
     return run(
         master,

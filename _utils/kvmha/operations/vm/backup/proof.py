@@ -59,4 +59,4 @@ def _plan(job: Job, vm: str, backup: str, node: str) -> Work:
             raise KvmhaError(f"backup {backup} of {vm} is not proven: {error}")
         return Plan(todo.changes, notes=(f"backup {backup} of {vm} boots: the guest answered",))
 
-    return Work([JobStep(todo, _perform)])
+    return Work([JobStep(todo, _perform)], is_task=True)

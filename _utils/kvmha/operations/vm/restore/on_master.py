@@ -75,6 +75,7 @@ def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
         notes=adding,
         proceed=f"to do it: {command_line(*command)}{consent}",
         closing=lambda: closing,
+        is_task=True,
     )
 
 

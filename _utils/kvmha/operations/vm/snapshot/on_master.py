@@ -60,7 +60,8 @@ def delete(
         todo = job.ask(node, on_node.plan_delete, vm, name)
         act = partial(job.task, node, on_node.delete, vm, name)
         steps = _single_step(todo, act, f"deleting the snapshot {name} of {vm}")
-        return replace(steps, confirm=vm, effect=f"deletes the snapshot {name} of {vm}")
+        effect = f"deletes the snapshot {name} of {vm}"
+        return replace(steps, confirm=vm, effect=effect, is_task=True)
 
     vm_named(master.cluster(None)[1], vm)
     focus = Focus((vm,)).asking(on_node.plan_delete, vm, name)
