@@ -8,6 +8,7 @@ from typing import NamedTuple
 NODE = "corosync.conf:nodelist.node"
 PRIMITIVE, CONSTRAINT = "cib:primitive", "cib:constraint"
 LIVE = "domain:live"  # a change to the running VM
+BACKUPS = "backups"  # the schedule of a VM
 
 _OBJECT = r"(?P<name>[^:@]*)(?::(?P<type>live)(?=:))?:?(?P<key>.*)"
 # Names of disks may contain colons, so their keys are listed.

@@ -1,7 +1,7 @@
 """Summarizes a plan in one line for each thing that the user changed in the pillar.
 
 Adding or removing a VM, a host or a resource is one line, however many changes it takes. Any other
-change has its own line, with the old and the new value.
+change has its own line, with the old and the new value. kvmha's own files are summarized last.
 
 A disruptive or destructive change also has its own line. The exception is a change that is part of
 a removal and affects nothing else: its impact is shown in the line of that removal.
@@ -14,9 +14,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from kvmha.core import printable
-from kvmha.core.address import CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
+from kvmha.core.address import BACKUPS, CONSTRAINT, LIVE, NODE, PRIMITIVE, Address
 from kvmha.core.names import is_vm_resource, vm_name_of, vm_resource
 from kvmha.core.plan import Action, Change, Disruption
+from kvmha.operations.plans import outline_services
 from kvmha.operations.plans.cluster_plan import CLUSTER, Line, brief
 from kvmha.stack.host.link_faults import WATCH
 from kvmha.stack.pacemaker.cib.document import UPLINK
@@ -42,7 +43,7 @@ def lines(changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, 
         impacts[title] = max(impacts.get(title, Disruption.NONE), line.change.disruption)
     return [
         printable.line(f"{title}  [{impact.pillar_name}]" if impact else title)
-        for title, impact in impacts.items()
+        for title, impact in sorted(impacts.items(), key=lambda it: it[0] in things.upkeep)
     ]
 
 
@@ -63,6 +64,9 @@ class _Summarizer:
         self, changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]
     ) -> None:
         self._nodes, self._starts = nodes, starts
+        self.upkeep: set[str] = set()  # the lines so far that are about kvmha's own files
+        self._schedules = [line.change for line in changes if line.change.at.kind == BACKUPS]
+        self._files = [line for line in changes if line.change.at.kind == "file"]
         self._changes = {line.change.at: line.change for line in changes}
         self._packages: dict[tuple[str, ...], list[str]] = {}
         self._former_hosts: set[str] = set()
@@ -97,7 +101,9 @@ class _Summarizer:
         return (
             self._removal(change)
             or (self._of_uplinks(change) if is_harmless else "")
+            or (self._of_schedule(line) if is_harmless else "")
             or (self._addition(line) if is_harmless else "")
+            or (self._of_upkeep(line) if is_harmless else "")
             or self._of_vm(plain)
             or plain.text(self._nodes)
         )
@@ -105,6 +111,20 @@ class _Summarizer:
     def _has(self, kind: str, name: str, action: Action = Action.CREATE) -> bool:
         change = self._changes.get(Address(kind, name))
         return change is not None and change.action is action
+
+    def _of_schedule(self, line: Line) -> str:
+        """Return the line for a VM's backups, unless only a new host has to learn of them."""
+        is_news = self._is_new or not {*line.who} <= {*self._new_hosts}
+        if line.change.at.kind == BACKUPS and is_news:
+            return outline_services.of_schedule(line.change, self._schedules)
+        return ""
+
+    def _of_upkeep(self, line: Line) -> str:
+        beside = [it.change for it in self._files if it.who == line.who]
+        if not (text := outline_services.of_upkeep(line.change, beside)):
+            return ""
+        self.upkeep.add(title := f"{line.owners(self._nodes)}: {text}")
+        return title
 
     def _of_uplinks(self, change: Change) -> str:
         """Return the line for a change to the uplink-watch resource or its rules, or ""."""

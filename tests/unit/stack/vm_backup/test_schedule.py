@@ -350,3 +350,37 @@ def test_the_volume_of_a_stopped_vm_is_not_opened(document, changed, tmp_path):
     path.write_text(desired_xml(cluster, cluster.vms[0], Observed()))
     with pytest.raises(KvmhaError, match="disk vda of ap1 is a volume"):
         stopped.xml(cluster, cluster.vms[0])
+
+
+def test_a_plan_names_each_schedule_that_changes(document, changed, monkeypatch, tmp_path):
+    monkeypatch.setattr(backup_timer.timer, "plan", lambda *_: backup_timer.Plan())
+    monkeypatch.setattr(backup_timer, "fault", lambda _: "")
+    config = Path(f"{tmp_path}{backup_schedule.TIMER.config}")
+
+    def deploy(settings, *vms):
+        data = changed(document, {"vm_backups": settings, "vms": [*vms]})
+        here = NodeContext(Runner(), load(data), "ha-host1")
+        todo = plan(here, data, tmp_path)
+        for path, content in backup_timer.desired.files(data, "ha-host1").items():
+            (file := Path(f"{tmp_path}{path}")).parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(content)
+        assert not (settings and plan(here, data, tmp_path))
+        return {it.at.name: it.new for it in todo.changes if it.at.kind == "backups"}
+
+    daily = {"directory": "/mnt/nas", "every": "1d", "hour": 22}
+    ap1, db1 = ({"name": name, "memory": "1GiB"} for name in ("ap1", "db1"))
+    usual = "daily at 22:00, keep 14, in /mnt/nas"
+    assert deploy(daily, ap1) == {"ap1": usual}
+    assert deploy(daily, ap1 | {"memory": "2GiB"}, db1) == {"db1": usual}
+    own = {"every": "4h", "full_every": "2d", "prove_every": "7d", "keep_daily": 7, "rate": "50MiB"}
+    assert deploy(daily, ap1 | {"backup": own}) == {
+        "ap1": "every 4 hours from 22:00, full every 2 days, proven weekly, keep 14 and 7 daily, "
+        "at most 50MiB/s, in /mnt/nas"
+    }
+    assert deploy(daily | {"exclude": ["ap1"], "at_once": 2}, ap1) == {
+        "ap1": "on request only, keep 14, 2 VMs at once, in /mnt/nas"
+    }
+    assert deploy({}, ap1) == {"ap1": None}
+    for damaged in ("{", '{"node": "ha-host1", "spec": {"vms": 7}}'):
+        config.write_text(damaged)
+        assert deploy(daily, ap1) == {"ap1": usual}
