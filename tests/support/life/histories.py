@@ -61,6 +61,7 @@ ROUND_TRIPS = (
     "move, write 3, move",
     "remove, add",
     "restore",
+    "snapshot, write 3, restore",
     "stop, snapshot, start, write 3, discard, delete",
     "snapshot, write 3, failover, delete",
     "snapshot, write 3, move, write 5, move, delete",

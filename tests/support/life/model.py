@@ -146,8 +146,6 @@ class Life:
             self._edit({letter: self._as_stored(letter) for letter in self.seen.stored.disks})
             self._delete_all(list(self.snapshots))
             self._edit()
-        elif "delete them, see salt-run kvmha.snapshots" in text:
-            self._delete_all(list(self.snapshots))
         else:
             raise AssertionError(f"no next step to follow: {text}")
 
@@ -379,6 +377,7 @@ class Life:
         if not (name := _pick(self.own, number)):
             return False
         if self._command(partial(self.driver.restore, name), partial(self._restore_copy, name)):
+            self.snapshots.clear()
             for letter, disk in self.seen.stored.disks.items():
                 self.data[letter] = self.saved[name][disk.target]
         return True

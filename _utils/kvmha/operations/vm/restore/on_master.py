@@ -9,7 +9,7 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.names import vm_resource
-from kvmha.core.plan import DEPLOY, Plan
+from kvmha.core.plan import DEPLOY, Action, Plan
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
@@ -67,10 +67,12 @@ def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
 
     command = ("restore_vm", *request.words())
     consent = f" confirm={name} allow='{{data_loss: [{name}]}}'" if todo.disruption else ""
+    drops = any(change.action is Action.DELETE for change in todo.changes)
+    lost = ", and deletes its snapshots" if drops else ""
     return Work(
         [JobStep(todo, _perform)],
         confirm=name if todo.disruption else "",
-        effect=f"replaces the data of {name} with backup {request.backup}",
+        effect=f"replaces the data of {name} with backup {request.backup}{lost}",
         command=command,
         notes=adding,
         proceed=f"to do it: {command_line(*command)}{consent}",

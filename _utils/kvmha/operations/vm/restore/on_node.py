@@ -19,7 +19,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.wait import eventually
 from kvmha.jobs.runner import command_line
-from kvmha.operations.vm.restore import stop
+from kvmha.operations.vm.restore import snapshots, stop
 from kvmha.operations.vm.restore.survey import (
     Destination,
     Request,
@@ -170,6 +170,9 @@ def _plan(work: Restore, stopping: Plan | None) -> Plan:
         address = f"{'device' if disk.is_device else 'file'}:{disk.path}"
         new = f"{disk.disk.target} of {source}, {values.rounded_size(disk.disk.size)}"
         changes.append(change(address, new, exists=disk.is_device or disk.path.exists()))
+    for saved in work.snapshots:
+        address, taken = f"vm:{name}:snapshot[{saved.name}]", f"taken {values.utc(saved.time)}"
+        changes.append(Change(Action.DELETE, address, taken, None, Disruption.DATA_LOSS, (name,)))
     if (has_firmware := work.backup.variables or work.backup.tpm) or work.firmware:
         new = f"UEFI and TPM state of {source}" if has_firmware else "none"
         changes.append(change(f"domain:{name}:firmware", new, exists=bool(work.firmware)))
@@ -194,6 +197,8 @@ def _warnings(work: Restore) -> Iterator[str]:
             f"a restore or proof has found {file} damaged; unless you have repaired it, choose "
             f"another backup from: salt-run kvmha.vm_backups {work.request.vm}"
         )
+    if work.snapshots:
+        yield f"to keep the snapshots of {name}, restore with to=NAME"
     if work.request.delete_first:
         yield f"once the backup is verified, the disk files of {name} are deleted"
     if late := ", ".join(disk.disk.target for disk in work.late_disks):
@@ -267,6 +272,8 @@ def _exchange(here: NodeContext, task: Task, work: Restore) -> None:
         stop.refuse_running(here, work)
         command = command_line("restore_vm", *work.request.words(), "test=True")
         files.write(xml_path(work.folder), domain.unfinished(work.vm.name, command), mode=0o600)
+        if not work.entry:
+            snapshots.discard(here.cluster, work.vm, work.overlay_files)
         for disk in work.file_disks if work.request.delete_first else ():
             files.remove(disk.path)
         for disk in work.late_disks:

@@ -84,7 +84,7 @@ def refuse_running(here: NodeContext, work: Restore) -> None:
     def sign() -> str:
         if name in guests():
             return f"{name} still runs on {here.node}"
-        busy = (disk.path for disk in work.file_disks if _has_writer(disk.path))
+        busy = filter(_has_writer, [*(disk.path for disk in work.file_disks), *work.overlay_files])
         return "; ".join(f"a QEMU still writes to {path}" for path in busy)
 
     try:

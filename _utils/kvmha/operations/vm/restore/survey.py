@@ -15,6 +15,7 @@ from kvmha.jobs.runner import command_line
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.reader import read_part
 from kvmha.model.vms import Vm
+from kvmha.operations.vm.restore.snapshots import overlays_of, without_overlays
 from kvmha.stack.disks import disk_io, disk_sources
 from kvmha.stack.host import host, room
 from kvmha.stack.node_calls import NodeContext
@@ -23,10 +24,12 @@ from kvmha.stack.vm_backup.format_records import SavedDisk
 from kvmha.stack.vm_backup.store.source import Backup, find, require_name
 from kvmha.stack.vms.actions import moves
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain import overlays
 from kvmha.stack.vms.domain.desired import complete
 from kvmha.stack.vms.domain.desired_disks import unwritten
 from kvmha.stack.vms.domain.desired_firmware import store_name, store_path
 from kvmha.stack.vms.files import catalogues, claims, vm_disks
+from kvmha.stack.vms.files.format_catalogue import Saved
 from kvmha.stack.vms.files.names import require_renamed
 
 _VERSION = 1
@@ -101,8 +104,8 @@ class Destination:
 class Restore:
     """All inputs for restoring ``backup`` as ``vm``, with the new domain XML in ``xml``.
 
-    ``before`` is the VM's state before the restore. ``entry`` is a pillar entry for the VM, if the
-    pillar has none.
+    ``before`` is the VM's state before the restore, but without its ``snapshots``, which are lost.
+    ``entry`` is a pillar entry for the VM, if the pillar has none.
     """
 
     request: Request
@@ -114,11 +117,17 @@ class Restore:
     before: RestoreRecord
     entry: Mapping[str, Any]
     left_out: tuple[str, ...]
+    snapshots: tuple[Saved, ...] = ()
 
     @property
     def file_disks(self) -> list[Destination]:
         """The disks that are neither volumes nor LUNs."""
         return [disk for disk in self.disks if not disk.is_device]
+
+    @property
+    def overlay_files(self) -> list[Path]:
+        """The files that snapshots have put on the disks, which the restore deletes."""
+        return [path for disk in self.file_disks for path in overlays_of(disk.path)]
 
     @property
     def late_disks(self) -> list[Destination]:
@@ -183,6 +192,7 @@ def survey(here: NodeContext, request: Request) -> Restore:
         cluster = replace(here.cluster, vms=(*here.cluster.vms, vm))
     before = _before(folder)
     if before.xml and listed and not is_clone:
+        before = replace(before, xml=without_overlays(here, vm, before.xml))
         xml, left_out = desired_domain.with_identity(before.xml, vm, root), []
     else:
         xml = domain.render(complete(cluster, vm, root, {}))
@@ -194,6 +204,7 @@ def survey(here: NodeContext, request: Request) -> Restore:
     if (is_clone or not listed) and not restore.is_done:
         _refuse_taken(restore, is_listed=bool(listed))
     if listed:
+        restore = replace(restore, snapshots=catalogues.read(cluster, vm).snapshots)
         _refuse_unfit(here, restore)
     stored = domain.parse(before.xml) if before.xml else None
     claims.refuse_taken(cluster, vm, domain.parse(xml), stored)
@@ -227,7 +238,8 @@ def require_room(restore: Restore) -> None:
     """Raise NoRoom unless the new files fit; offer ``delete_first`` if they would fit then."""
     disks, what = restore.file_disks, f"the restore of {restore.vm.name}"
     needs = [(it.path, restore.backup.room(it.disk) - _allocated(it.draft)) for it in disks]
-    room.require([*needs, *((it.path, -_allocated(it.path)) for it in disks)], what)
+    freed = [*(it.path for it in disks), *restore.overlay_files]
+    room.require([*needs, *((path, -_allocated(path)) for path in freed)], what)
     if not restore.request.delete_first:
         words = replace(restore.request, delete_first=True).words()
         command = command_line("restore_vm", *words, "test=True")
@@ -314,9 +326,10 @@ def _refuse_taken(restore: Restore, *, is_listed: bool) -> None:
 def _refuse_unfit(here: NodeContext, restore: Restore) -> None:
     cluster, vm = here.cluster, restore.vm
     require_renamed(cluster, vm)
-    if names := catalogues.names(cluster, vm):
+    kept = overlays.disks(domain.parse(restore.xml)).keys() - {str(it.path) for it in restore.disks}
+    if restore.snapshots and (shared := sorted(it for it in kept if overlays_of(Path(it)))):
         hint = f"delete them, see salt-run kvmha.snapshots {vm.name}; or restore with to=NAME"
-        raise Refused(f"{vm.name} has snapshots: {', '.join(names)}", hint=hint)
+        raise Refused(f"{shared[0]} is not restored, and has data in snapshots", hint=hint)
     if restore.encrypted and restore.before.xml:
         text = f"kvmha cannot restore the encrypted disk {restore.encrypted} of {vm.name} in place"
         raise Refused(text, hint="restore with to=NAME")

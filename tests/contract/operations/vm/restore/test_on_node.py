@@ -9,21 +9,24 @@ import pytest
 from lxml import etree
 
 from kvmha.core import files
-from kvmha.core.errors import KvmhaError, Refused
-from kvmha.core.plan import Disruption
-from kvmha.operations.vm.restore import stop
+from kvmha.core.errors import KvmhaError, Refused, StalePlan
+from kvmha.core.plan import Action, Disruption
+from kvmha.operations.vm.restore import on_node, stop
+from kvmha.operations.vm.restore.survey import Request
 from kvmha.stack.host import host
 from kvmha.stack.vm_backup.store import store
 from kvmha.stack.vms.actions.definition import definition
+from kvmha.stack.vms.actions.snapshots import snapshots
+from kvmha.stack.vms.actions.snapshots.machine import Machine
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.domain.desired import domain_uuid
 from kvmha.stack.vms.domain.identity import derived_mac
 from kvmha.stack.vms.files import catalogues
-from kvmha.stack.vms.files.format_catalogue import Catalogue, Saved
+from kvmha.stack.vms.files.format_catalogue import Catalogue
 from kvmha.stack.vms.files.vm_disks import note_install
 from tests.support.real import disks
 from tests.support.real.disks import MIB, run
-from tests.support.real.saved_vms import Site, reseal, tree
+from tests.support.real.saved_vms import Site, after_each, reseal, tree
 
 FULL, LATER = "20261226T010000Z", "20261227T010000Z"
 WEB1 = {
@@ -194,12 +197,83 @@ def test_other_disks_than_the_backups_are_refused(site, changed):
         site.preview("web1")
 
 
-def test_snapshots_stand_in_the_way_of_a_restore_in_place_only(site):
+def take_snapshots(site: Site, monkeypatch, *names: str) -> None:
+    """Take snapshots of the stopped web1, which writes after each."""
+    monkeypatch.setattr(Machine, "running", lambda _: None)
     here = site.here
-    catalogues.write(here.cluster, here.vm("web1"), Catalogue((Saved("before", 1, 0.0),)))
-    with pytest.raises(Refused, match="web1 has snapshots: before"):
-        site.preview("web1")
-    assert site.preview("web1", to="web2")
+    for byte, name in enumerate(names, 4):
+        snapshots.create(Machine(here.runner, here.cluster, here.vm("web1"), None), name)
+        write(site, byte)
+
+
+def assert_restored_without_snapshots(site: Site, paths: set[str], formats: dict) -> None:
+    catalogue = catalogues.read(site.here.cluster, site.here.vm("web1"))
+    assert (catalogue, catalogue.last_layer) == (Catalogue(), 2)
+    assert data_of(site, "web1") == {2} and site.disks("web1") == formats
+    assert tree(site.folder("web1")).keys() == {*paths, ".restore.json", ".snapshots.json"}
+    assert not site.deploy("web1")
+
+
+@pytest.mark.parametrize("lost", ["", "system.raw", "data.qcow2.kvmha-2.qcow2"])
+def test_in_place_the_snapshots_are_announced_and_discarded(site, monkeypatch, lost):
+    paths, formats = {*tree(site.folder("web1"))}, site.disks("web1")
+    take_snapshots(site, monkeypatch, "before", "later")
+    if lost:
+        (site.folder("web1") / lost).unlink()
+    before = tree(site.folder("web1"))
+    site.restore("web1", to="web2")
+    doomed = [it for it in site.preview("web1").changes if it.action is Action.DELETE]
+    assert [(it.address, it.disruption, it.hits) for it in doomed] == [
+        (f"vm:web1:snapshot[{name}]", Disruption.DATA_LOSS, ("web1",))
+        for name in ("before", "later")
+    ]
+    assert tree(site.folder("web1")) == before
+    site.restore("web1")
+    assert_restored_without_snapshots(site, paths, formats)
+
+
+def test_snapshots_outlast_a_restore_that_did_not_announce_them_or_fails(site, monkeypatch):
+    seen = site.preview("web1")
+    take_snapshots(site, monkeypatch, "before")
+    before = tree(site.folder("web1"))
+    with pytest.raises(StalePlan):
+        on_node.restore(site.here, Request("web1"), seen.digest)
+    with monkeypatch.context() as patch:
+        patch.setattr(stop, "_UNLOCK_SECONDS", 0)
+        patch.setattr(stop, "_has_writer", lambda path: "kvmha-1" in path.name)
+        with pytest.raises(Refused, match=r"a QEMU still writes to \S+kvmha-1"):
+            site.restore("web1")
+    disks.write(str(backup(site, FULL) / "vda.qcow2"), 330_000, b"x")
+    with pytest.raises(KvmhaError, match="is damaged"):
+        site.restore("web1")
+    assert before.items() <= tree(site.folder("web1")).items()
+
+
+def test_a_restore_that_is_killed_among_the_snapshots_is_continued(site, monkeypatch, tmp_path):
+    paths, formats = {*tree(folder := site.folder("web1"))}, site.disks("web1")
+    take_snapshots(site, monkeypatch, "before", "later")
+    shutil.copytree(folder, tmp_path / "first")
+
+    def kill_after(count):
+        calls = iter(range(count - 1))
+
+        def step():
+            is_begun = domain.is_unfinished((folder / "web1.xml").read_text())
+            if is_begun and next(calls, None) is None:
+                raise KeyboardInterrupt
+
+        return step
+
+    for count in range(1, 10):
+        shutil.rmtree(folder)
+        shutil.copytree(tmp_path / "first", folder)
+        with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+            step = kill_after(count)
+            for name in ("write", "remove", "remove_folder", "rename"):
+                after_each(patch, files, name, step)
+            site.restore("web1")
+        site.restore("web1")
+        assert_restored_without_snapshots(site, paths, formats)
 
 
 def test_a_damaged_or_hostile_backup_harms_nothing(site, tmp_path):

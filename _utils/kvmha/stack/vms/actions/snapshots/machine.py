@@ -27,6 +27,7 @@ from kvmha.stack.vms.files.tasks.tasks import Task
 
 _ROLE = "configuration//primitive[@id=$id]/meta_attributes/nvpair[@name='target-role']/@value"
 _XML, _NVRAM, _TPM = "domain.xml", "nvram", "tpm/*/*.permall"
+SAVED, DRAFT = ".snapshots", ".snapshots.xml"  # in the VM's folder
 
 
 @immutable
@@ -149,8 +150,8 @@ class Machine:
 
     @property
     def _saved(self) -> Path:
-        return self.folder / ".snapshots"
+        return self.folder / SAVED
 
     @property
     def _draft(self) -> Path:
-        return self.folder / ".snapshots.xml"
+        return self.folder / DRAFT
