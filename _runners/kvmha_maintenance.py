@@ -23,6 +23,7 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
     allow: str | dict[str, Any] = "",
     test: bool = False,
     minion: str = "",
+    move_back: bool = False,
 ) -> dict[str, Any]:
     """Take a node out of service so that it can be powered off, or bring it back.
 
@@ -35,16 +36,19 @@ def maintenance(  # noqa: PLR0917 - Salt fills arguments by their names
     :param allow: Permitted disruption, as in ``kvmha.deploy``.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param bool move_back: With ``end``, migrate the VMs back that the node had, if they can migrate
+        live. Default: False.
 
     CLI Example:
 
     .. code-block:: bash
 
         salt-run kvmha.maintenance ha-host2 test=True
+        salt-run kvmha.maintenance ha-host2 end=True move_back=True test=True
     """
     from kvmha.operations.host.maintenance import on_master as host_maintenance
 
-    options = {"node": node, "end": end, "allow": allow, "confirm": confirm}
+    options = {"node": node, "end": end, "move_back": move_back, "allow": allow, "confirm": confirm}
     return _job("maintenance", host_maintenance.apply, minion, test=test, **options)
 
 

@@ -28,6 +28,7 @@ from kvmha.operations.cluster.cluster_wide import on_master as cluster_wide
 from kvmha.operations.cluster.shutdown.on_master import ABSENT, Absent
 from kvmha.operations.drills import store as drills_store
 from kvmha.operations.drills.faults import dead_man
+from kvmha.operations.host.maintenance import way_back
 from kvmha.operations.status import drift
 from kvmha.operations.vm.adoption import transfer
 from kvmha.operations.vm.clone import on_node as clones
@@ -115,6 +116,7 @@ def of_the_master(samples):
         drift._SEEN: {"~ corosync.conf:totem.token": "2026-12-23T04:26:40Z"},
         "deleted_vms.json": {"old1": int(TIME)},
         excuses.RECORD: excuses.Excused("patch", "pillar:1", TIME, ("vm-web1",)),
+        way_back.RECORD: way_back.Evacuations({"ha-host2": way_back.Evacuation(("web1",), TIME)}),
         ABSENT: Absent(("ha-host2",)),
         "names.json": Names(("web1",), ("ha-host1",), ("ha-host1",)),
         acceptance.FILE: acceptance.AcceptanceRecord(

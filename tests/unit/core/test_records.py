@@ -41,6 +41,7 @@ from kvmha.operations.drills import store
 from kvmha.operations.drills.faults import faults
 from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
 from kvmha.operations.drills.faults.healing import Piece
+from kvmha.operations.host.maintenance import way_back
 from kvmha.operations.host.removal.on_master import retired_ids
 from kvmha.operations.status import drift
 from kvmha.operations.vm.adoption.transfer import Transfer
@@ -130,6 +131,9 @@ FORMATS = {
     "retired_ids.json": of_master("retired_ids.json", lambda s: retired_ids(s.job)),
     "deleted_vms.json": of_master("deleted_vms.json", lambda s: deletion._deleted(s.job)),
     "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Excused)),
+    way_back.RECORD: of_master(
+        way_back.RECORD, lambda s: s.cached(way_back.RECORD, way_back.Evacuations)
+    ),
     ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
     "names.json": of_master("names.json", lambda s: s.cached("names.json", Names)),
     acceptance.FILE: of_master(

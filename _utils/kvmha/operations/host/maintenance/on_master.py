@@ -28,7 +28,7 @@ from kvmha.observing.problems.cluster import end_maintenance_command
 from kvmha.observing.problems.status import combined
 from kvmha.observing.problems.stopping import resets
 from kvmha.operations.config_backup.on_master import around_change
-from kvmha.operations.host.maintenance import on_node
+from kvmha.operations.host.maintenance import on_node, way_back
 from kvmha.operations.plans import cluster_plan
 from kvmha.operations.steps import surveying
 from kvmha.operations.steps.stages import steps
@@ -49,16 +49,19 @@ def apply(
     node: str,
     *,
     end: bool = False,
+    move_back: bool = False,
     allow: AllowanceLike = "",
     confirm: str = "",
     test: bool = False,
     reason: str = "maintenance",
 ) -> dict[str, Any]:
     """Begin or ``end`` the maintenance of ``node``; see ``salt-run kvmha.maintenance``."""
-    title, work = (
-        f"the maintenance of {node}",
-        _plan_return if end else partial(_plan_maintenance, reason=reason),
-    )
+    if move_back and not end:
+        hint = command_line("maintenance", node, "end=True", "move_back=True", f"confirm={node}")
+        raise Refused("VMs move back only at the end of a maintenance", hint=hint)
+    title, work = f"the maintenance of {node}", partial(_plan_maintenance, reason=reason)
+    if end:
+        work = partial(_plan_return, move_back=move_back)
     name = f"{'return' if end else 'maintenance'} of {node}"
     return run(
         master,
@@ -85,8 +88,9 @@ def _plan_maintenance(job: Job, node: str, reason: str) -> Work:
         ]
 
     job.leave_out(set(job.snapshot.out_of_service) - {node})
+    record = JobStep(Plan(), lambda: way_back.note_departure(job, node))
     return Work(
-        leave_steps(job, node, reason),
+        [*([record] if reason == way_back.REASON else []), *leave_steps(job, node, reason)],
         confirm=node,
         effect=f"begins the maintenance of {node}",
         command=("maintenance", node),
@@ -95,10 +99,14 @@ def _plan_maintenance(job: Job, node: str, reason: str) -> Work:
     )
 
 
-def _plan_return(job: Job, node: str) -> Work:
+def _plan_return(job: Job, node: str, move_back: bool) -> Work:
     observed = job.snapshot.node(node)
+    command = ("maintenance", node, "end=True", *(["move_back=True"] if move_back else []))
     if not (job.snapshot.reason_of(node) or (observed.answered and observed.require(Host).held)):
-        return Work(notes=[f"{node} is not in maintenance"])
+        moves = way_back.step(job, node, Plan()) if move_back else JobStep(Plan(), Plan)
+        if not moves.plan:
+            return Work(notes=[f"{node} is not in maintenance", *moves.plan.notes])
+        return Work([moves], confirm=node, effect=f"moves VMs back to {node}", command=command)
     job.leave_out(set(job.away()) - {node})  # a host that is down must not keep this one out
     if any(other.runs_pacemaker and other.is_quorate for other in job.snapshot.nodes):
         back = job.ask(job.leader(), on_node.plan_standby, [node], reason="")
@@ -109,12 +117,20 @@ def _plan_return(job: Job, node: str) -> Work:
     *joining, serving = return_steps(job, node, _missed_settings(job, node)[0], back)
     services = JobStep(Plan(), lambda: _install_services(job, node))
     memory = JobStep(Plan(), lambda: _record_memory(job, node))
+    record = JobStep(Plan(), lambda: way_back.note_return(job, node))
+    last = [way_back.step(job, node, back)] if move_back else []
+
+    def closing() -> list[str]:
+        vms = "" if move_back else ", ".join(way_back.movable(job, node))
+        how = command_line(*command, "move_back=True", f"confirm={node}")
+        return [f"{node} is in service", *([f"to bring {vms} back: {how}"] if vms else [])]
+
     return Work(
-        [*joining, services, memory, serving],
+        [*joining, services, memory, record, serving, *last],
         confirm=node,
         effect=f"ends the maintenance of {node}",
-        command=("maintenance", node, "end=True"),
-        closing=lambda: [f"{node} is in service"],
+        command=command,
+        closing=closing,
     )
 
 

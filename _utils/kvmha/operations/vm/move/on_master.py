@@ -13,6 +13,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import BASIC, Aspect, Tasks
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.move import on_node
@@ -32,9 +33,8 @@ def apply(
     allow: AllowanceLike = "",
 ) -> dict[str, Any]:
     """Move ``vms`` to the node ``to``; see ``salt-run kvmha.move_vm``."""
-    live = tuple(vm.name for vm in vms_named(master.cluster(None)[1], vms) if vm.migrate)
-    question = Question(tuple(vms), live, (to,) if live else ())
-    work = partial(_plan, vms=tuple(vms), to=to, question=question)
+    question = _question(master.cluster(None)[1], vms, to)
+    work = partial(plan, vms=tuple(vms), to=to)
     focus = Focus(tuple(vms), target=to).asking(on_node.plan, tuple(vms), to)
     focus, title = focus.asking(offer, question), f"the move of {', '.join(vms)}"
     return run(
@@ -48,6 +48,11 @@ def apply(
         needs=BASIC,
         focus=focus,
     )
+
+
+def _question(cluster: ClusterSpec, vms: Sequence[str], to: str) -> Question:
+    live = tuple(vm.name for vm in vms_named(cluster, vms) if vm.migrate)
+    return Question(tuple(vms), live, (to,) if live else ())
 
 
 def _check(
@@ -64,14 +69,15 @@ def _check(
         refuse(failing_moves(job, todo, waited_for=ended, unheard=unheard))
 
 
-def _plan(job: Job, vms: tuple[str, ...], to: str, question: Question) -> Work:
+def plan(job: Job, vms: tuple[str, ...], to: str) -> Work:
+    """Return the work that moves ``vms`` to ``to``; it needs a confirmation unless all go live."""
     sources = [job.snapshot.node(host) for host in job.hosts(vms) if host != to]
     unheard = [it.name for it in sources if not it.answered or it.failure]
     job.leave_out(unheard)  # Pacemaker can move VMs off a host without its minion
     todo = job.ask(_leader(job, job.hosts(vms)), on_node.plan, vms, to)
     if not todo:
         return Work(notes=[f"{vm} runs on {to} already" for vm in vms])
-    _check(job, vms, todo, question, unheard)
+    _check(job, vms, todo, _question(job.cluster, vms, to), unheard)
 
     def _perform() -> Plan:
         hosts = job.hosts(todo.interrupted)
