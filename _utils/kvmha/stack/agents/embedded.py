@@ -1919,9 +1919,7 @@ readonly ROUTES=/etc/kvmha/migration-routes
 readonly TLS_NAME=migration.kvmha
 """
 
-SOURCES[
-    "prelude.sh"
-] = r"""# -- The prelude of all agents -------------------------------------------------------------------
+SOURCES["prelude.sh"] = r"""# -- The prelude of all agents -------------------------------------------------------------------
 # Every program runs through `call`, `within` or `capture`, and so has a deadline. A question to a
 # program prints yes, no or unknown. Durations follow the uptime, because the clock may jump.
 # bash 4.4 writes here-strings and here-documents to /tmp, which may be full: none is used.
@@ -2194,9 +2192,7 @@ start_trace() { # into the file that the distribution's agents use
 if is_true "${OCF_TRACE_RA:-$OCF_RESKEY_trace_ra}"; then start_trace; fi
 """
 
-SOURCES[
-    "stock.sh"
-] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
+SOURCES["stock.sh"] = r"""# -- The distribution's agent, whose path is in `stock` ------------------------------------------
 
 readonly FATAL_EVERYWHERE=6 # Pacemaker would stop the resource on all hosts
 
@@ -2226,9 +2222,7 @@ end_as_stock() { # its status. It gives its own exit reason.
 }
 """
 
-SOURCES[
-    "storage/disks.sh"
-] = r"""# -- The disks of this host ----------------------------------------------------------------------
+SOURCES["storage/disks.sh"] = r"""# -- The disks of this host ----------------------------------------------------------------------
 
 # Sets `answers` of $1 by the last run of a check: good, bad, none while it waits, or unknown if it
 # could not run. Begins the next run unless that one still waits. A check has no deadline: nothing
@@ -2424,9 +2418,7 @@ reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
 }
 """
 
-SOURCES[
-    "storage/takeover.sh"
-] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
+SOURCES["storage/takeover.sh"] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
 
 declare -A needs # by VM on this host: its storage
 staying=()       # by node ID: the other hosts that are not shutting down
@@ -2626,9 +2618,7 @@ take_turn() {
 }
 """
 
-SOURCES[
-    "uplink/devices.sh"
-] = r"""# -- This host -----------------------------------------------------------------------------------
+SOURCES["uplink/devices.sh"] = r"""# -- This host -----------------------------------------------------------------------------------
 
 # The rank of a device is the highest of those below it, so a container's veth hides no dead card.
 # Without a link it is one less.
@@ -2762,9 +2752,7 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
 }
 """
 
-SOURCES[
-    "uplink/taps.sh"
-] = r"""# -- The guests' taps ----------------------------------------------------------------------------
+SOURCES["uplink/taps.sh"] = r"""# -- The guests' taps ----------------------------------------------------------------------------
 # A bridge that NetworkManager or wicked has rebuilt has its uplink, but not the taps.
 
 is_attached() { # tap; it is in a bridge, and up
@@ -2835,9 +2823,7 @@ examine_taps() {
 }
 """
 
-SOURCES[
-    "vm/cdrom.sh"
-] = r"""# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
+SOURCES["vm/cdrom.sh"] = r"""# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
 
 readonly cd_request=$folder/.boot-cd cd_drive=/machine/peripheral/ua-cdrom
 
@@ -2881,9 +2867,7 @@ boot_from_cd() {
 }
 """
 
-SOURCES[
-    "vm/firmware.sh"
-] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
+SOURCES["vm/firmware.sh"] = r"""# -- UEFI variables and TPM state ----------------------------------------------------------------
 # The domain XML names the variable store in the VM's folder. libvirt's path for the TPM is a link
 # into it. State that is found on this host goes to found/, where a start takes what the VM lacks.
 # The programs here have no deadlines of their own, since half a move is worse than a late one. They
@@ -3179,9 +3163,7 @@ prepare_state() {
 }
 """
 
-SOURCES[
-    "vm/guest_check.sh"
-] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
+SOURCES["vm/guest_check.sh"] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
 
 readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
@@ -3403,9 +3385,7 @@ forget_guest() {
 }
 """
 
-SOURCES[
-    "vm/halted.sh"
-] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
+SOURCES["vm/halted.sh"] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
 
@@ -3475,9 +3455,7 @@ resume_on_arrival() {
 }
 """
 
-SOURCES[
-    "vm/libvirt.sh"
-] = r"""# -- libvirt -------------------------------------------------------------------------------------
+SOURCES["vm/libvirt.sh"] = r"""# -- libvirt -------------------------------------------------------------------------------------
 
 readonly uri=${OCF_RESKEY_hypervisor:-qemu:///system} libvirt_run=/run/libvirt/qemu
 readonly status_file=$libvirt_run/$name.xml # libvirt replaces it at each change of state
@@ -3536,9 +3514,7 @@ cause_in() {
 }
 """
 
-SOURCES[
-    "vm/migration.sh"
-] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
+SOURCES["vm/migration.sh"] = r"""# -- Live migration (ADR 59) ---------------------------------------------------------------------
 # Phases: migrating, perhaps aborting, and then arrived, restarting or failed.
 
 # In seconds:
@@ -3865,9 +3841,7 @@ migrate_from() {
 }
 """
 
-SOURCES[
-    "vm/monitor.sh"
-] = r"""# -- monitor -------------------------------------------------------------------------------------
+SOURCES["vm/monitor.sh"] = r"""# -- monitor -------------------------------------------------------------------------------------
 # While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
 
 # Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
@@ -3962,9 +3936,7 @@ monitor() {
 }
 """
 
-SOURCES[
-    "vm/placement.sh"
-] = r"""# -- Pins, and where Pacemaker places the VM -----------------------------------------------------
+SOURCES["vm/placement.sh"] = r"""# -- Pins, and where Pacemaker places the VM -----------------------------------------------------
 
 readonly target=$OCF_RESKEY_CRM_meta_migrate_target
 # Parts of XPaths.
@@ -4115,9 +4087,7 @@ starts_elsewhere() { # in the plan $1
 }
 """
 
-SOURCES[
-    "vm/qemu.sh"
-] = r"""# -- QEMU's process ------------------------------------------------------------------------------
+SOURCES["vm/qemu.sh"] = r"""# -- QEMU's process ------------------------------------------------------------------------------
 # Only builtins look for it, so the answer does not depend on the system disk or on libvirt.
 
 pids=() # of the VM's processes that this action has seen
@@ -4180,9 +4150,7 @@ open_files() { # of the processes $@; prints nothing if they are unknown
 }
 """
 
-SOURCES[
-    "vm/recovery.sh"
-] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
+SOURCES["vm/recovery.sh"] = r"""# -- After a failed migration (ADR 59) -----------------------------------------------------------
 # With on-fail=block, Pacemaker leaves the VM alone, except that it fails over if this host dies.
 # `recover` outlives migrate_to, and ends the block by having Pacemaker probe the VM.
 # Phases: pinned or searching; perhaps waiting or blocked; then unblocking and recovered.
@@ -4385,9 +4353,7 @@ recover() { # the reason, if there is no marker
 }
 """
 
-SOURCES[
-    "vm/route.sh"
-] = r"""# -- The link, the bandwidth and the encryption of a migration (ADR 110) -------------------------
+SOURCES["vm/route.sh"] = r"""# -- The link, the bandwidth and the encryption of a migration (ADR 110) -------------------------
 # They are added to the parameters for the stock agent. Whatever those already set wins.
 
 readonly CONNECTIONS=4 # each has a thread, which encrypts roughly 10 Gbit/s
@@ -4469,9 +4435,7 @@ follow_route() { # sets `reason` if it fails
 }
 """
 
-SOURCES[
-    "vm/start.sh"
-] = r"""# -- start ---------------------------------------------------------------------------------------
+SOURCES["vm/start.sh"] = r"""# -- start ---------------------------------------------------------------------------------------
 
 # Completes `forward` in stack/vms/actions/leases/lockspace.py, if its host has died between two renames.
 complete_lockspace_move() {
@@ -4566,9 +4530,7 @@ start() {
 }
 """
 
-SOURCES[
-    "vm/stock.sh"
-] = r"""# -- The stock agent's part ----------------------------------------------------------------------
+SOURCES["vm/stock.sh"] = r"""# -- The stock agent's part ----------------------------------------------------------------------
 # It migrates, and does the work of parameters such as `snapshot`.
 
 readonly stock=$OCF_ROOT/resource.d/heartbeat/VirtualDomain
@@ -4631,9 +4593,7 @@ use_local_config() {
 }
 """
 
-SOURCES[
-    "vm/stop.sh"
-] = r"""# -- stop ----------------------------------------------------------------------------------------
+SOURCES["vm/stop.sh"] = r"""# -- stop ----------------------------------------------------------------------------------------
 # A stop that fails gets the host fenced. It fails only if the VM could still write to its disks.
 
 grace=$((action_timeout > 120 ? action_timeout - 60 : action_timeout / 2))
@@ -4751,9 +4711,7 @@ stop() {
 }
 """
 
-SOURCES[
-    "vm/storage.sh"
-] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
+SOURCES["vm/storage.sh"] = r"""# -- What StorageWatch and DLM know --------------------------------------------------------------
 
 needs_storage() { [[ " $OCF_RESKEY_storage " == *" $1 "* ]]; }
 
@@ -4790,9 +4748,7 @@ locks_may_stall() {
 } 2> /dev/null
 """
 
-SOURCES[
-    "watching.sh"
-] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
+SOURCES["watching.sh"] = r"""# -- Shared by the agents that watch: StorageWatch, UplinkWatch and Retry ------------------------
 # Each sets `dir` to its folder.
 
 declare -A phases # by subject; kept between monitors
