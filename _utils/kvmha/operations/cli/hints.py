@@ -61,7 +61,7 @@ def _options(text: str, verb: Verb | None, without: str = "") -> str:
         key, value = pair["key"], pair["value"]
         if key == without:
             return ""
-        if types.get(key) == {"bool"}:
+        if types.get(key) == frozenset({"bool"}):
             return f"{pair['gap']}--{dashed(key)}" if value == "True" else pair[0]
         if key not in types or value.lstrip("'").startswith("-"):
             return pair[0]

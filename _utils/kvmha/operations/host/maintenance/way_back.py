@@ -15,7 +15,7 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, in_sequence, perform
 from kvmha.model.vms import Vm
-from kvmha.observing.facts.aspects import known
+from kvmha.observing.facts.aspects import Tasks
 from kvmha.operations.vm.move import on_master as move
 from kvmha.stack.vms.files.tasks.record import cancellation, gives_way
 
@@ -42,11 +42,8 @@ class Evacuations:
 
 def note_departure(job: Job, node: str) -> None:
     """Record the VMs on ``node``, with those that an interrupted run has moved away already."""
-    vms, began = (
-        {it.name for it in job.cluster.vms if node in _hosts(job, it)},
-        job.master.world.now(),
-    )
-    earlier = _read(job).get(node)
+    vms = {it.name for it in job.cluster.vms if node in _hosts(job, it)}
+    earlier, began = _read(job).get(node), job.master.world.now()
     if earlier and not earlier.has_ended:
         is_continued = job.snapshot.reason_of(node) or began - earlier.began < _CONTINUED_WITHIN
         if is_continued:
@@ -74,16 +71,9 @@ def step(job: Job, node: str, back: Plan) -> JobStep:
     notes = [_stays(job, vm.name, why) for vm in away if (why := _obstacle(job, vm, node))]
     vms = tuple(vm.name for vm in away if not _obstacle(job, vm, node))
     changes = (Change(Action.RUN, f"vm:{vm}", None, f"migrate live to {node}") for vm in vms)
-    jobs = (
-        it
-        for seen in job.snapshot.nodes
-        if (tasks := known(seen.tasks))
-        for it in tasks.jobs.items()
-    )
+    jobs = (it for tasks in job.snapshot.each(Tasks).values() for it in tasks.jobs.items())
     ended = (cancellation(vm, work) for vm, work in jobs if vm in vms and gives_way(work))
-    limit = (
-        [f"a VM that turns out unable to migrate live to {node} stays where it is"] if vms else []
-    )
+    limit = [f"a VM whose live migration is refused then stays off {node}"] if vms else []
     return JobStep(
         Plan(tuple(changes), notes=(*notes, *limit), impact=tuple(ended)),
         lambda: _migrate(job, node, vms).noted(*notes),
