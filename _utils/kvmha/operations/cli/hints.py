@@ -8,7 +8,7 @@ from collections.abc import Callable
 from kvmha.core.immutable import immutable
 from kvmha.operations.cli.runner_verbs import Verb, dashed
 
-_GAP = r"(?: |\n {4})"  # the status wraps its sentences
+_GAP = r"(?:\x20|\n\x20{4})"  # the status wraps its sentences
 _VALUE = r"(?:'[^'\n]*'|[^\s;)']*[^\s;)',.:])"
 _PAIR = re.compile(rf"(?P<gap>{_GAP})(?P<key>[a-z_]+)=(?P<value>{_VALUE})")
 _PAIRS = rf"(?:{_GAP}[a-z_]+={_VALUE})+"
