@@ -14,6 +14,10 @@ The nodes are listed in ``kvmha/CLUSTER/members.json`` next to the master's conf
 ``salt-run kvmha.deploy`` writes this file. Grains and pillar are not trusted for this, because a
 minion can send both.
 
+It also adds the files ``kvmha/CLUSTER/vms/NAME.yaml``, which ``salt-run kvmha.create_vm`` writes,
+to ``kvmha:vms``. They are plain YAML, and are not rendered. List this pillar after any other one
+that provides the key ``kvmha``.
+
 If another external pillar provides form data, as on SUSE Multi-Linux Manager, specify it as
 ``forms``. No deployment from the master is needed then:
 
@@ -58,6 +62,7 @@ _MEMBERS = "members.json"
 # name of a running cluster is changed by mistake, and back.
 _FORMER = "former.json"
 _LOCKING = "locking"
+_VMS = "vms"
 _NAME = re.compile(r"[A-Za-z0-9_][\w.\-]*", re.ASCII)  # becomes the name of a folder
 # The server parses form.yml anew for each form that is asked for, and each node's pillar compares
 # the forms of all. So a large cluster whose forms were equal is not compared again at once.
@@ -76,12 +81,16 @@ def __virtual__() -> str:
 def ext_pillar(
     minion_id: str, pillar: "dict[str, Any]", *_args: Any, forms: str = "", **_kwargs: Any
 ) -> "dict[str, Any]":
-    """Return the keys of the cluster that ``minion_id`` belongs to, if any.
+    """Return the keys and the VMs of the cluster that ``minion_id`` belongs to, if any.
 
     ``forms`` is the external pillar that provides form data. If a node is denied the key,
     ``kvmha_refused`` gives the reason. ``kvmha_differs`` lists nodes with a different form.
     """
     root = Path(__opts__["conf_file"]).parent / "kvmha"
+    return {**_for_node(root, minion_id, pillar, forms), **_vms(root, minion_id, pillar)}
+
+
+def _for_node(root: Path, minion_id: str, pillar: "dict[str, Any]", forms: str) -> "dict[str, Any]":
     cluster, _ = _cluster(pillar)
     try:
         saved = functools.lru_cache(maxsize=None)(functools.partial(_saved, forms))
@@ -115,6 +124,90 @@ def _keys(folder: Path, pillar: "dict[str, Any]") -> "dict[str, Any]":
             except ValueError as error:
                 raise _Refused(f"on the server, in {folder / file}: {error}") from None
     return keys
+
+
+# --- VMs that commands have created --------------------------------------------------------------
+
+
+def _vms(root: Path, minion_id: str, pillar: "dict[str, Any]") -> "dict[str, Any]":
+    """Return ``kvmha:vms`` with the VMs in the cluster's files, or ``_errors``.
+
+    A file that cannot be read is an error of the whole pillar: its VM must not seem removed.
+    """
+    folder = _folder(root, pillar)
+    if not folder:
+        return {}
+    try:
+        names = [path.name for path in (folder / _VMS).iterdir()]
+    except FileNotFoundError:
+        return {}
+    except OSError as error:
+        return {"_errors": [_about_files(error, root)]}
+    vms = sorted(name[:-5] for name in names if name.endswith(".yaml") and name[0] != ".")
+    listed = pillar["kvmha"].get("vms") or []
+    if not (vms and isinstance(listed, list) and _may_read(folder, minion_id)):
+        return {}
+    try:
+        entries = [_entry(folder / _VMS / f"{vm}.yaml") for vm in vms]
+    except (_Refused, OSError) as error:
+        return {
+            "_errors": [_about_files(error, root) if isinstance(error, OSError) else str(error)]
+        }
+    return {"kvmha": {"vms": [*listed, *filter(None, entries)]}}
+
+
+def _folder(root: Path, pillar: "dict[str, Any]") -> "Path | None":
+    """Return the folder of the cluster in ``pillar``; it keeps a former name until a deployment."""
+    name, ids = _cluster(pillar)
+    if not name:
+        return None
+    former = pillar["kvmha"]["cluster"].get("former_names") or []
+    if former and not _ids(root / name / _MEMBERS):
+        for old in map(str, former if isinstance(former, list) else [former]):
+            if _NAME.fullmatch(old) and {*_ids(root / old / _MEMBERS)} == ids:
+                return root / old
+    return root / name
+
+
+def _may_read(folder: Path, minion_id: str) -> bool:
+    """Return True for a node, and for a minion to which the master itself assigns this cluster.
+
+    The latter are the master's own ID, and a new host. The pillar that is being compiled proves
+    nothing, because a minion can add to it. So it is compiled again, without such data.
+    """
+    if str(__opts__.get("__cli", "")).endswith("salt-run") or minion_id in _ids(folder / _MEMBERS):
+        return True
+    import salt.pillar  # noqa: PLC0415 - few requests need it
+
+    others = [source for source in __opts__["ext_pillar"] if __virtualname__ not in source]
+    opts = {**__opts__, "ext_pillar": others, "pillar_cache": False, "minion_data_cache": False}
+    grains, saltenv, pillarenv = (__opts__.get(key) for key in ("grains", "saltenv", "pillarenv"))
+    compiler = salt.pillar.Pillar(opts, grains, minion_id, saltenv, pillarenv=pillarenv)
+    try:
+        return _folder(folder.parent, compiler.compile_pillar()) == folder
+    finally:
+        compiler.destroy()
+
+
+def _entry(path: Path) -> "dict[str, Any] | None":
+    """Return the entry in a VM's file; None if the file has just been deleted."""
+    import salt.utils.yaml  # noqa: PLC0415 - most masters have no such file
+
+    data = _bytes(path)
+    if data is None:
+        return None
+    try:
+        entry = salt.utils.yaml.safe_load(data.decode())
+    except (ValueError, salt.utils.yaml.YAMLError) as error:  # their texts may quote a password
+        mark = getattr(error, "problem_mark", None)
+        place = f"{path}:{mark.line + 1}" if mark else path
+        raise _Refused(
+            f"{place}: this is not valid YAML (hint: correct it on the master)"
+        ) from None
+    if not isinstance(entry, dict) or entry.get("name") != path.stem:
+        hint = "the file has the keys of one item of vms, and is called after its VM"
+        raise _Refused(f"{path}: expected name: {path.stem} (hint: {hint})")
+    return entry
 
 
 # --- nodes that a form names ---------------------------------------------------------------------

@@ -23,7 +23,7 @@ from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.jobs.salt_adapter.progress_events import heard
-from kvmha.jobs.salt_run import answer_of, master_of, view, with_file
+from kvmha.jobs.salt_run import answer_of, job, master_of, names_in, view, with_file
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -38,6 +38,8 @@ def deploy(
     allow: str | dict[str, Any] = "",
     minion: str = "",
     details: bool = False,
+    *,
+    name: str | list[str] | None = None,
 ) -> dict[str, Any]:
     """Deploy and validate the cluster, like ``state.orchestrate kvmha``.
 
@@ -49,6 +51,8 @@ def deploy(
     :param allow: Disruption to permit in this run, in the format of the pillar key ``allow``.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param bool details: List each change on a line of its own. Default: False.
+    :param name: Only these VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
+        The result is then that of a command for VMs.
 
     CLI Example:
 
@@ -56,7 +60,10 @@ def deploy(
 
         salt-run kvmha.deploy test=True --out=json
         salt-run kvmha.deploy allow='{resource_restart: [db1]}'
+        salt-run kvmha.deploy name=web1
     """
+    if name is not None:
+        return _of_vms("deploy", name, pillar, minion, allow=allow, test=test)
     from kvmha.operations.plans import report as plans_report
 
     began = time.monotonic()
@@ -98,6 +105,8 @@ def plan(
     pillar: dict[str, Any] | None = None,
     minion: str = "",
     details: bool = False,
+    *,
+    name: str | list[str] | None = None,
 ) -> dict[str, Any]:
     """Show the changes that a deployment would make, in order, and their impact.
 
@@ -108,6 +117,8 @@ def plan(
     :param dict pillar: Pillar data for this run.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param bool details: List each change on a line of its own. Default: False.
+    :param name: Only these VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
+        The result is then that of a command for VMs.
 
     CLI Example:
 
@@ -116,8 +127,23 @@ def plan(
         salt-run kvmha.plan
         salt-run kvmha.plan details=True
         salt-run kvmha.plan --out=json
+        salt-run kvmha.plan name=tag:prod
     """
+    if name is not None:
+        return _of_vms("plan", name, pillar, minion, allow=allow, test=True)
     return _plan("plan", pillar, minion, allow, details)
+
+
+def _of_vms(
+    function: str, name: str | list[str], pillar: Any, minion: str, **options: Any
+) -> dict[str, Any]:
+    from kvmha.operations.deployment.single_vms.on_master import apply
+
+    if pillar:
+        error = KvmhaError("pillar= does not apply to single VMs", hint="remove pillar=, or name=")
+        return exit_status(__context__, False) | {"problems": [str(error)]}
+    options |= {"applies_pillar": True, "vms": names_in(name)}
+    return job(__opts__, __context__, function, apply, minion, **options)
 
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:

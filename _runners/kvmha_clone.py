@@ -1,5 +1,6 @@
 """Clone VMs."""
 
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.jobs.salt_adapter.loading import virtual
@@ -20,10 +21,11 @@ def clone_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     filesystem: str = "",
     test: bool = False,
     minion: str = "",
+    start: bool = False,
 ) -> dict[str, Any]:
     """Copy a VM, or one of its snapshots, to a new VM with its own UUID and MAC addresses.
 
-    A running VM keeps running. The result has the clone's ``entry``: add it to the pillar, and
+    A running VM keeps running. Without ``start``, add the result's ``entry`` to the pillar, and
     deploy to start the clone. ``kvmha.tasks`` shows the progress.
 
     :param str name: Name of the VM to copy.
@@ -32,18 +34,24 @@ def clone_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     :param str filesystem: Cluster filesystem for the new VM. Default: that of the original.
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
+    :param bool start: Add the clone to the pillar like ``kvmha.create_vm``, and start it.
+        Default: False.
 
     CLI Example:
 
     .. code-block:: bash
 
-        salt-run kvmha.clone_vm web1 web2
+        salt-run kvmha.clone_vm web1 web2 start=True
         salt-run kvmha.clone_vm web1 web2 snapshot=before-update
     """
     from kvmha.operations.vm.clone import on_master as vm_clone
     from kvmha.operations.vm.clone.on_node import Request
 
     request = Request(name, to, snapshot, filesystem)
-    return job(
-        __opts__, __context__, "clone_vm", vm_clone.apply, minion, request=request, test=test
-    )
+    work: Callable[..., dict[str, Any]] = vm_clone.apply
+    options: dict[str, Any] = {"request": request, "test": test}
+    if start:
+        from kvmha.operations.deployment.vm_entries.on_master import start_copy
+
+        work, options = start_copy, options | {"vm": to, "copy": work, "applies_pillar": True}
+    return job(__opts__, __context__, "clone_vm", work, minion, **options)

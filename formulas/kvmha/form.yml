@@ -841,7 +841,7 @@ kvmha:
         $default: ''
         $match: (\d+(\.\d+)? *[KMGTP](iB|B)?)?
         $help: 'Memory size. A number from 512 to 131072 without a unit is read as MiB, with a warning.
-          Not needed with ''state: absent''. For example 2GiB.'
+          Not needed with ''state: absent'', or with ''vm_defaults.memory''. For example 2GiB.'
       vcpus:
         $name: vCPUs
         $type: number

@@ -46,6 +46,7 @@ def test_yaml_is_loaded_only_within_limits():
         "stack/vms/domain/seed_formats.py",
         "stack/pillar/pillar_files.py",
         "model/schema/form_yaml.py",
+        "jobs/vm_files.py",
         "operations/cluster/first_pillar/desired.py",
     }
 

@@ -149,7 +149,7 @@ FURTHER = (
     Piece("sick-hosts", "each daemon is killed, frozen and restarted; each failure of a migration",
           live(sick_hosts=REST, daemons=REST, failed_migrations=REST), UNATTENDED),
     Piece("vms", "harmless drills, commands for VMs; hot plug, UEFI and TPM; a hundred VMs",
-          live(harmless_drills=REST, vm_commands=REST), _LINUX, then=[
+          live(harmless_drills=REST, vm_commands=REST, vm_verbs=REST), _LINUX, then=[
         Part(live(guests=REST), replace(_DEMO, binding=True)),
         Part(live(hundred=REST), MANY_VMS),
     ]),

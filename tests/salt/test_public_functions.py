@@ -35,6 +35,8 @@ FREE = {
     "salt-run kvmha.cancel": "ends a task or a migration; the guest keeps running",
     "salt-run kvmha.unpack": "writes the folder that it is given a name for",
     "salt-run kvmha.deploy": "only runs states, and those converge plans",
+    "salt-run kvmha.create_vm": "writes a VM's pillar file; an interruption needs allow",
+    "salt-run kvmha.set_vm": "writes a VM's pillar file; an interruption needs allow",
     "salt-run kvmha.clone_vm": "writes a new VM directory, and overwrites nothing",
     "salt-run kvmha.import_vm": "writes a new VM directory, and overwrites nothing",
     "salt-run kvmha.init": "writes a new pillar file on the master",

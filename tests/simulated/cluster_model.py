@@ -66,6 +66,7 @@ class Host:
     pauses_backups: bool = False
     tasks: dict[str, str] = field(default_factory=dict)  # VM -> kind
     nowayout: str = ""
+    timer_settings: str | None = None  # only deployments of single VMs write them
     paused: set[str] = field(default_factory=set)  # VMs that are paused whenever they are here
     starting: set[str] = field(default_factory=set)  # VMs whose start here does not end
     cannot_start: set[str] = field(default_factory=set)

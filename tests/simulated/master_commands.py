@@ -39,14 +39,16 @@ def execute(world: SimulatedWorld, opts: dict[str, Any], command: str) -> Outcom
     pairs = (word.split("=", 1) for word in words if "=" in word)
     kwargs = {key: yaml.safe_load(value) for key, value in pairs}
     try:
-        if name == "deploy":
+        if name == "deploy" and "name" not in kwargs:
             with patch.dict(eventually.__kwdefaults__, clock=world.clock, pause=world.pause):
                 return _deploy(world, opts, **kwargs)
         (runner,) = (module for module in map(salt_module, _RUNNERS) if hasattr(module, name))
         vars(runner).update(__opts__=opts, __context__={})
-        pillar = {"kvmha": world.document, "_errors": world.unrendered}
-        master = Master(opts, pillar, source=kwargs.get("minion", ""), simulation=world)
-        with patch.object(Master, "load", lambda *_, **__: master):
+
+        def compiled(*_: Any, **__: Any) -> Master:
+            return Master(opts, world.rendered(), source=kwargs.get("minion", ""), simulation=world)
+
+        with patch.object(Master, "load", compiled):
             answer = getattr(runner, name)(*args, **kwargs)
         if "comment" in answer:  # in the form of a state's result
             problems = [answer["comment"]] if answer["result"] is False else []
@@ -60,15 +62,16 @@ def execute(world: SimulatedWorld, opts: dict[str, Any], command: str) -> Outcom
 def _deploy(
     world: SimulatedWorld, opts: dict[str, Any], *, allow: Any = None, test: bool = False
 ) -> Outcome:
+    document = world.rendered()["kvmha"]
     salt = {
         "__opts__": opts | {"test": test},
-        "__pillar__": {"kvmha": world.document, "kvmha_allow": allow},
+        "__pillar__": {"kvmha": document, "kvmha_allow": allow},
         "__context__": {},
         "Master": SimpleNamespace(
             of_state=lambda *salt: replace(Master.of_state(*salt), simulation=world)
         ),
     }
-    table, results = sls.orchestration(load(world.document), allow), {}
+    table, results = sls.orchestration(load(document), allow), {}
     for name, high in {"planned": {"kvmha.planned": []}, **table}.items():
         ((state, arguments),) = high.items()
         module_name, _, function = state.partition(".")

@@ -45,6 +45,7 @@ class Site:
     document: dict[str, Any]
     pillars: dict[str, dict[str, Any]] = field(default_factory=dict)
     backup: str = ""  # the name of the last one that a command took
+    program: str = ""  # that calls the runners: salt-run, or by default a daemon
 
     @classmethod
     def deployed(cls, home: Path, keys: Keys, document: dict[str, Any]) -> Site:
@@ -81,6 +82,7 @@ class Site:
         opts = {"__role": "master", "id": "master", "quiet": True, "test": False, "grains": {}}
         opts |= {"conf_file": str(self.home / "master"), "cachedir": str(self.home / "cache")}
         opts |= {"pki_dir": str(self.home.parent / "pki"), "pillar_roots": {}}
+        opts |= {"__cli": self.program} if self.program else {}
         self.cluster.pass_time(_TYPING)
         outcome = execute(world or self.world(), opts, command.replace("BACKUP", self.backup))
         self.backup = outcome.answer.get("backup", self.backup)
@@ -112,7 +114,7 @@ class Site:
 
     def summary(self) -> Iterator[str]:
         """Yield the last lines of a log: the hosts, and what is left to do or to undo."""
-        spec = load(self.document)
+        spec = load(self.world().rendered()["kvmha"])
         wanted = Settings(conf_of(spec), self.world().records()["authkey"])
         for host in self.cluster.hosts.values():
             words = ["off" if not host.is_on else "member" if host.running else "stopped"]

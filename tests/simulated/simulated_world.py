@@ -51,7 +51,7 @@ from tests.simulated.simulated_notifications import NodeWithNotifications
 from tests.simulated.simulated_restores import NodeWithRestores
 from tests.simulated.simulated_snapshots import NodeWithSnapshots
 from tests.simulated.simulated_vm_backups import NodeWithVmBackups
-from tests.simulated.simulated_vms import NodeWithVms
+from tests.simulated.simulated_vm_deployments import NodeWithVmDeployments
 
 _OBSERVE = "observing.readers.on_node.observe"
 _REAL_ANSWER = node_calls.answer
@@ -70,7 +70,7 @@ class Minion(
     NodeWithClones,
     NodeWithRestores,
     NodeWithSnapshots,
-    NodeWithVms,
+    NodeWithVmDeployments,
     NodeWithBackups,
     NodeWithVmBackups,
 ):
@@ -141,12 +141,21 @@ class SimulatedWorld:
 
     def records(self) -> dict[str, bytes]:
         """Return the master's files for the cluster, except its backups."""
-        return {path.name: path.read_bytes() for path in self.folder.iterdir() if path.is_file()}
+        paths = (*self.folder.iterdir(), *self.folder.glob("vms/*"))
+        return {path.name: path.read_bytes() for path in paths if path.is_file()}
+
+    def rendered(self) -> dict[str, Any]:
+        """Return ``document`` with the VMs that the external pillar adds, and Salt's errors."""
+        pillar = {"kvmha": self.document, "_errors": self.unrendered}
+        external = real_modules.salt_module("_pillar/kvmha_pillar")
+        vars(external).update(__opts__={"__cli": "salt-run"})
+        added = external._vms(self.folder.parent, "master", pillar)
+        return pillar | added | {"kvmha": self.document | added.get("kvmha", {})}
 
     def fresh_pillar(self) -> dict[str, Any]:
         """Return what the master would give a node now."""
         key = base64.b64encode((self.folder / "authkey").read_bytes()).decode()
-        return {"kvmha": self.document, "kvmha_authkey": key}
+        return {"kvmha": self.rendered()["kvmha"], "kvmha_authkey": key}
 
     @contextmanager
     def start(
@@ -210,7 +219,7 @@ class SimulatedWorld:
             pillar = with_deployed(self.pillars[name], document, kwargs["spec"])
             kwargs = kwargs | {"deployed": None}  # it differs in each call
         else:
-            if kwargs.get("spec") and self.pillars[name]["kvmha"] != self.document:
+            if kwargs.get("spec") and self.pillars[name]["kvmha"] != fresh["kvmha"]:
                 self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does
             pillar = _as_the_job_sees(self.pillars[name], function, kwargs)
         node = Minion(self.cluster, self.cluster.hosts[name], pillar, fresh, self.keys)

@@ -17,6 +17,16 @@ def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
     assert not site.type("clone_vm web1 copy1").answer["notes"]
 
 
+def test_a_clone_starts_at_once_and_a_second_run_changes_nothing(site_with):
+    site = site_with({"vm_defaults": {"type": "qemu"}})
+    assert site.type("deploy").status == 0
+    assert site.type("clone_vm web1 copy1 start=True test=True").status == 0
+    assert not list(site.folder.glob("vms/*"))
+    notes = site.type("clone_vm web1 copy1 start=True").answer["notes"]
+    assert notes == ["copy1 runs on ha-host1"]
+    assert not site.type("clone_vm web1 copy1 start=True").answer["changes"]
+
+
 def test_cancel_removes_a_killed_clone(site_with, monkeypatch):
     site, draft = site_with(), "/srv/vmstore/.web1.clone"
     killed = (TaskRecord("web1", CLONE, "ha-host1", 0.0, state=INTERRUPTED),)

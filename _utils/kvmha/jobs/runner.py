@@ -61,6 +61,7 @@ class Work:
     * ``closing``: a function that returns the last notes of the result.
     * ``seconds``: the longest that the work may take, to fit it into a maintenance window.
     * ``named``: the VMs that the user has named, for a job that has no ``Focus`` to list them.
+    * ``is_optional``: only a user on a terminal is asked to ``confirm``; others need ``allow``.
     """
 
     steps: Sequence[JobStep] = ()
@@ -73,6 +74,17 @@ class Work:
     closing: Callable[[], Iterable[str]] = tuple
     seconds: float = 0.0
     named: Sequence[str] = ()
+    is_optional: bool = False
+
+    def for_user(self, *, is_asked: bool) -> Work:
+        """Return the work, without an optional confirmation if nobody ``is_asked``."""
+        return replace(self, confirm="") if self.is_optional and not is_asked else self
+
+    @property
+    def command_line(self) -> str:
+        """The command with the confirmation that it needs."""
+        confirmed = [] if self.is_optional else [f"confirm={self.confirm}"]
+        return command_line(*self.command, *confirmed)
 
 
 def run(
@@ -100,21 +112,21 @@ def run(
     """
     again = partial(run, master, title, plan, test=False, node=node, needs=needs, focus=focus)
     user, out = attendant.current(), master.run.out
+    asks = user.can_be_asked and not (test or confirm)
     with commands.checking():
         only_looks = test or bool(window)
         job = Job.begin(master, title, test=only_looks, node=node, needs=needs, focus=focus)
-        work = plan(job)
+        work = plan(job).for_user(is_asked=asks)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
         return Plan(notes=(*incidents.sentences(master), *work.notes)).to_dict()
     start = next_start(window, datetime.fromtimestamp(master.world.now()), work.seconds)
     when = [f"begins at {start:%Y-%m-%d %H:%M}, by the master's clock"] if window else []
     todo = preview(work.steps).noted(*work.notes, *when)
     user.refuse_unseen(_effects(todo))
-    asks = user.can_be_asked and not (test or confirm)
     if work.command and allow is not None:
         if asks and work.confirm and not allow:  # the answer gives the permission, too
             allow = Allowance.covering(todo.changes)
-        job.command = command_line(*work.command, f"confirm={work.confirm}")
+        job.command = work.command_line
         _permit(job, todo, allow, test=test)
     elif allow and is_permitted(todo, allow):
         work = replace(work, confirm=work.confirm if confirm else "")

@@ -230,8 +230,14 @@ class ClusterSpec:
     )
     storage: Storage = section("Shared storage for the virtual machines.", Storage)
     libvirt: Libvirt = section("Settings of libvirt on the nodes.", Libvirt)
-    vm_defaults: VmDefaults = section("Defaults for all virtual machines.", VmDefaults)
     vms: tuple[Vm, ...] = parts("Virtual machines.", Vm)
+    vm_defaults: VmDefaults = section("Defaults for all virtual machines.", VmDefaults)
+    vm_commands: bool = field(
+        "boolean",
+        "Let `kvmha.create_vm`, `kvmha.set_vm` and `kvmha.delete_vm` change the virtual machines.",
+        default=True,
+        example=False,
+    )
     vm_backups: VmBackups = section("Backups of the virtual machines' data.", VmBackups)
     tiers: tuple[Tier, ...] = parts("Applications that span several VMs.", Tier)
     placement: Placement = section(

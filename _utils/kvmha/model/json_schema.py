@@ -69,12 +69,23 @@ def _object(cls: type) -> Schema:
     }
     required = [name for name, meta in fields_of(cls) if meta.required]
     kinds = _kinds(cls)
-    if unless := [name for name in required if name in getattr(cls, "OPTIONAL_IF_ABSENT", ())]:
-        required = [name for name in required if name not in unless]
-        is_absent = {"properties": {"state": {"const": "absent"}}, "required": ["state"]}
-        kinds.append({"if": is_absent, "else": {"required": unless}})
+    required = [name for name in required if name not in getattr(cls, "OPTIONAL_IF_ABSENT", ())]
+    if cls is ClusterSpec:
+        kinds.append(_memory_of_vms())
     schema |= {"required": required} if required else {}
     return schema | ({"allOf": kinds} if kinds else {})
+
+
+def _memory_of_vms() -> Schema:
+    """Return the rule that a VM needs ``memory``, unless it is absent or has it by default."""
+    is_absent = {"properties": {"state": {"const": "absent"}}, "required": ["state"]}
+    is_set = {"not": {"$ref": f"#/$defs/{_EMPTY}"}}
+    defaults = {"type": "object", "properties": {"memory": is_set}, "required": ["memory"]}
+    vms = {"items": {"if": is_absent, "else": {"required": ["memory"]}}}
+    return {
+        "if": {"properties": {"vm_defaults": defaults}, "required": ["vm_defaults"]},
+        "else": {"properties": {"vms": vms}},
+    }
 
 
 def _kinds(cls: type) -> list[Schema]:

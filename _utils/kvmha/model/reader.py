@@ -28,25 +28,33 @@ def read_cluster(data: Mapping[str, Any]) -> tuple[ClusterSpec, Reader]:
     """
     reader = Reader(ClusterSpec, of_form=KEY in data)
     fields = {key: value for key, value in data.items() if key != KEY}
-    return reader.object(ClusterSpec, _with_vm_defaults(fields), ""), reader
+    return reader.object(ClusterSpec, _with_vm_defaults(fields, of_form=reader.of_form), ""), reader
 
 
-def _with_vm_defaults(data: dict[str, Any]) -> dict[str, Any]:
+def _with_vm_defaults(data: dict[str, Any], *, of_form: bool) -> dict[str, Any]:
     """Return ``data`` with the values of ``vm_defaults`` copied into each VM that lacks them.
 
     Nothing is copied if ``vm_defaults`` has an error, which would otherwise be repeated for each
-    VM.
+    VM. An empty list is a VM's own value, except in a form, which cannot leave a list out.
     """
     defaults = data.get("vm_defaults")
-    if not defaults or not kinds.is_list(data.get("vms")) or read_part(VmDefaults, defaults)[1]:
+    if not defaults or not kinds.is_list(data.get("vms")):
         return data
+    reader, metas = Reader(VmDefaults, of_form=of_form), dict(fields_of(Vm))
+    reader.object(VmDefaults, defaults, "")
+    if reader.all_problems():
+        return data
+    given = [key for key in VmDefaults.INHERITED if not _unset(defaults.get(key), metas[key])]
+
+    def lacks(vm: Mapping[str, Any], key: str) -> bool:
+        values = (vm.get(name) for name in (key, metas[key].alias) if name)
+        return all(it in _UNSET or (of_form and _unset(it, metas[key])) for it in values)
 
     def completed(vm: Any) -> Any:
         if not isinstance(vm, Mapping) or vm.get("name") in _UNSET:
             return vm
-        inherited = (key for key in VmDefaults.INHERITED if key not in _optional(Vm, vm))
-        unset = (key for key in inherited if vm.get(key) in _UNSET)
-        return {**vm, **{key: defaults[key] for key in unset if key in defaults}}
+        inherited = (key for key in given if key not in _optional(Vm, vm))
+        return {**vm, **{key: defaults[key] for key in inherited if lacks(vm, key)}}
 
     return data | {"vms": [completed(vm) for vm in data["vms"]]}
 

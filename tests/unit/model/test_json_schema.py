@@ -200,3 +200,9 @@ def test_a_class_may_hold_itself(monkeypatch):
 def test_sets_are_a_mapping_or_objects(sets, valid, monkeypatch):
     monkeypatch.setitem(fields.RECURSIVE, "Branch", Branch)
     assert validator(Branch).is_valid({"kvmha": {"name": "a", "sets": sets}}) is valid
+
+
+def test_a_vm_needs_no_memory_if_there_is_a_default(example, changed):
+    data = changed(example("three_node"), {"vms[0].memory": None})
+    assert mistakes(data) == ["$.kvmha.vms[0]"]
+    assert mistakes(data | {"vm_defaults": {"memory": "1GiB"}}) == []

@@ -37,7 +37,7 @@ R = TypeVar("R")
 
 @immutable
 class Fallback:
-    """The ``errors`` of a pillar that the last deployed document replaces for one command.
+    """Marks a command whose document is not the pillar's; ``errors`` says why.
 
     Only the cluster's ``minions`` get that document. ``keys`` are the master's own.
     """

@@ -161,6 +161,8 @@ class Call:
     def _advice(self, words: Sequence[str]) -> str:
         """Return the command that was probably meant. A preview stays a preview."""
         if not self._vm:
+            if self.function in ("deploy", "plan"):
+                return _command(self.function, [f"name={','.join(words)}"], self.kwargs)
             if self.function not in _FOR_A_VM:
                 return f"kvmha.{self.function} takes no VM; see salt-run -d kvmha.{self.function}"
             kept = {key: it for key, it in self.kwargs.items() if key in ("test", "minion")}

@@ -73,7 +73,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
         return exit_status(function.__globals__["__context__"], False) | {"problems": [*problems]}
 
     def answered(args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
-        is_local = _is_local_call(function.__globals__.get("__opts__", {}))
+        is_local = is_local_call(function.__globals__.get("__opts__", {}))
         kwargs = without_salts(signature, kwargs, is_local=is_local)
         if problems := unknown(f"kvmha.{function.__name__}", signature, kwargs):
             return failed(*problems)
@@ -125,7 +125,7 @@ def as_promised(salt: Mapping[str, Any]) -> Callable[[Callable[P, R]], Callable[
         def call(*args: P.args, **kwargs: P.kwargs) -> R:
             own = read_only.Call(
                 function.__name__,
-                is_remote=not _is_local_call(salt.get("__opts__", {})),
+                is_remote=not is_local_call(salt.get("__opts__", {})),
                 has_document=bool(kwargs.get("pillar")) or _is_foreign(kwargs.get("spec")),
             )
             with read_only.during(read_only.current() or own):
@@ -147,7 +147,7 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
     root. Without this check, a remote caller could read and replace any file. ``opts`` is
     ``__opts__``, which shows whether the running program is salt-call, salt-run or a daemon.
     """
-    if path and not _is_local_call(opts):
+    if path and not is_local_call(opts):
         hint = f"use {salt_call()} on that host, or pass the file's content to an export as text="
         if opts.get("__role") == "master":
             hint = "use salt-run on the master"
@@ -155,7 +155,7 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
     return path
 
 
-def _is_local_call(opts: Mapping[str, Any]) -> bool:
+def is_local_call(opts: Mapping[str, Any]) -> bool:
     """Return True if the caller is salt-call or salt-run on this host, and not a daemon."""
     return str(opts.get("__cli", "")).endswith(("salt-call", "salt-run"))
 
@@ -241,7 +241,7 @@ def _refuse_foreign(
     """
     for path in files_beside(spec, pillar):
         own_path(opts, path)
-    if _is_local_call(opts):
+    if is_local_call(opts):
         return None
     named = inline_secrets.names_of(pillar.get("kvmha"))
     if problems := tuple(inline_secrets.find_in(spec, named)):

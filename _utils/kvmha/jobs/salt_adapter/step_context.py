@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any, TypeVar
 
@@ -36,7 +37,7 @@ def guarded_read(here: StepContext, read: Callable[[StepContext], R]) -> R:
 
     def plan(spec: Mapping[str, Any] | None) -> R:
         """Call ``read`` for the cluster definition ``spec``. Changes nothing."""
-        return read(StepContext(here.minion, spec))
+        return read(replace(here, spec=spec))
 
     salt = {"__opts__": here.minion.opts, "__pillar__": here.minion.pillar}
     return guard(plan, salt, changes=False)(here.spec)

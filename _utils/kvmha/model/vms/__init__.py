@@ -104,10 +104,14 @@ class VmDefaults:
     """``vm_defaults``: settings for all virtual machines that do not have their own.
 
     `os`, `cpu` and `machine` apply when a virtual machine is created; existing ones keep theirs.
+    The other keys also change existing ones.
     """
 
     # The keys that are read as if each VM had them.
-    INHERITED: ClassVar[tuple[str, ...]] = ("type", "migrate", "start_timeout", "stop_timeout")
+    INHERITED: ClassVar[tuple[str, ...]] = (
+        "memory", "vcpus", "filesystem", "disks", "interfaces",
+        "type", "migrate", "start_timeout", "stop_timeout",
+    )  # fmt: skip
 
     os: str = field(
         "text",
@@ -127,6 +131,14 @@ class VmDefaults:
         "Machine type of new virtual machines. Default: the newest q35 that all hosts have.",
         default="",
         example="pc-q35-7.2",
+    )
+    memory: int | None = optional_field("size", "Default of `vms[].memory`.", example="2GiB")
+    vcpus: int | None = optional_field("integer", "Default of `vms[].vcpus`.", example=2, minimum=1)
+    filesystem: str = field("name", "Default of `vms[].filesystem`.", default="", example="vmstore")
+    disks: tuple[Disk, ...] = parts("Default of `vms[].disks`.", Disk)
+    interfaces: tuple[Interface, ...] = parts(
+        "Default of `vms[].interfaces`. A virtual machine without any sets `interfaces: []`.",
+        Interface,
     )
     type: str = field(
         "text", "Default of `vms[].type`.", default="", choices=("kvm", "qemu"), example="kvm"
@@ -184,7 +196,7 @@ class Vm(Removable):
     memory: int = field(
         "size",
         "Memory size. A number from 512 to 131072 without a unit is read as MiB, with a warning. "
-        "Not needed with `state: absent`.",
+        "Not needed with `state: absent`, or with `vm_defaults.memory`.",
         example="2GiB",
         bare_mib=range(512, 131_073),  # a smaller number may mean GiB, a larger one KiB
     )

@@ -25,8 +25,8 @@ _CHECK = (
     "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
 )
 _OF_OTHER_TOOLS = {
-    **dict.fromkeys(("create", "add"), "add the VM to the pillar: docs/how-to/add-vm.md"),
-    **dict.fromkeys(("delete", "destroy", "remove"), "see docs/how-to/vms.md#delete-a-vm"),
+    **dict.fromkeys(("create", "add"), "kvmha create-vm --help"),
+    **dict.fromkeys(("delete", "destroy", "remove"), "kvmha delete-vm --help"),
     **dict.fromkeys(("pause", "suspend"), "see docs/how-to/vms.md#pause-a-vm"),
     "list": "kvmha vms",
     "migrate": "kvmha move-vm --help",

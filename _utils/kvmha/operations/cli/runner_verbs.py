@@ -110,7 +110,7 @@ def _verb(node: ast.FunctionDef) -> Verb:
 def _parameters(
     declared: ast.arguments, helps: dict[str, str], examples: tuple[str, ...]
 ) -> dict[str, Parameter]:
-    """Only required arguments, a leading ``name``, and those of the examples go by position.
+    """Only required arguments, a first or keyword-only ``name``, and the examples' go by position.
 
     So a VM's name never becomes the ``confirm`` of ``stop``, or the ``reason`` of ``backup``.
     """
@@ -124,7 +124,7 @@ def _parameters(
             _types(it.annotation),
             helps.get(it.arg, ""),
             is_required=place < required,
-            is_positional=place < positional and it in declared.args,
+            is_positional=place < positional if it in declared.args else it.arg == "name",
         )
         for place, it in enumerate([*declared.args, *declared.kwonlyargs])
     }

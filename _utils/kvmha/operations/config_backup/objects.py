@@ -28,8 +28,10 @@ OF_VM = ("domain", "disks.json")  # followed by the VM's
 # Kinds of object that are saved and compared but never restored, with advice for the user.
 BY_HAND = {
     "pillar": "edit the pillar, or the next deployment applies it again",
+    "vms": "unpack the backup, and copy the file to the cluster's folder vms on the master",
     "sbd-header": "a deployment writes the header that the pillar describes",
 }
+_NOT_SHOWN = ("authkey", "vms")  # the pillar has the values of the VMs' files, without secrets
 _OWNER = re.compile(r"\w[\w.:@+-]*")
 
 
@@ -81,7 +83,7 @@ def of_object(name: str, old: str | None, new: str | None) -> list[Change]:
     """Return the differences between two versions of a backup object; None means absent."""
     if old == new:
         return []
-    if old is not None and new is not None and kind_of(name) != "authkey":
+    if old is not None and new is not None and kind_of(name) not in _NOT_SHOWN:
         with suppress(KvmhaError, ValueError):  # one of them is damaged
             return list(_parsed(name, old, new))
     return [Change.between(name, _summary(name, old), _summary(name, new))]

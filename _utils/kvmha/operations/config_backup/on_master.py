@@ -12,6 +12,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.printable import counted
 from kvmha.core.unknown import Unknown
+from kvmha.jobs import vm_files
 from kvmha.jobs.backup_store import FOLDER, Store, names_in
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.salt_adapter.master import Master
@@ -46,6 +47,8 @@ def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
         else:
             parts.append(part)
     objects = {"pillar": json.dumps(master.document(None), indent=1, default=str) + "\n"}
+    own = vm_files.texts(master, cluster)
+    objects |= {f"{vm_files.FOLDER}/{name}": text for name, text in own.items()}
     for part in sorted(parts, key=lambda part: not part.live):  # a running node's CIB first
         objects = part.objects | objects
     errors = (error for part in parts for error in part.errors.items())

@@ -7,6 +7,7 @@ from typing import Any
 from kvmha.core.change import Disruption
 from kvmha.core.errors import Refused
 from kvmha.jobs import attendant, excuses, lock
+from kvmha.jobs.deployed import note_if_new
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.deployment import planner
 from kvmha.operations.plans import preview
@@ -35,6 +36,8 @@ def ask(
         if data["health"]:  # the gates wait for the cluster
             return {"allow": allow}
         excuses.end(master)
+        if spec is None:
+            note_if_new(master)
         return {"allow": allow, "text": text}
     lock.release()
     impact = max(Disruption.from_name(item["disruption"]) for item in data["plan"])

@@ -49,6 +49,10 @@ def _entry(spec: ClusterSpec, filesystem: Filesystem) -> dict[str, Any]:
         "migrate": spec.moves,
         "disks": [{"file": DISK, "size": "1MiB", "bus": "ide"}],
     }
+    if spec.vm_defaults.interfaces:
+        entry["interfaces"] = []
+    if spec.vm_defaults.vcpus:
+        entry["vcpus"] = 1
     if spec.vm_defaults.machine:
         entry["machine"] = "pc"  # q35 has no IDE
     if spec.vms:

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import math
 import re
+from collections.abc import Mapping
+from typing import Any
 
 import yaml
 from yaml.constructor import ConstructorError
@@ -37,3 +40,8 @@ class PillarLoader(SafeLoader):  # type: ignore[misc,valid-type]
 
 PillarLoader.add_constructor(f"{_TAG}int", PillarLoader.construct_decimal)
 PillarLoader.add_constructor(f"{_TAG}timestamp", PillarLoader.construct_scalar)
+
+
+def as_yaml(entry: Mapping[str, Any]) -> str:
+    """Return ``entry`` as lines of YAML, in which every text reads back as it is."""
+    return yaml.safe_dump(dict(entry), sort_keys=False, allow_unicode=True, width=math.inf)

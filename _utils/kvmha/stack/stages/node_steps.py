@@ -49,6 +49,16 @@ PACKAGES = NodeStep(
     lambda here: handlers.packages.Packages(here, available=True),
     affects_all=True,
 )
+METRICS = NodeStep(
+    "Prometheus metrics are configured",
+    "kvmha_metrics.managed",
+    lambda here: handlers.units.Metrics(here),
+)
+BACKUPS = NodeStep(
+    "VM backups are scheduled",
+    "kvmha_vm_backups.scheduled",
+    lambda here: handlers.units.Backups(here),
+)
 RUNNING = (
     NodeStep(
         SERVICES,
@@ -196,16 +206,8 @@ def configured(spec: ClusterSpec) -> Iterator[NodeStep]:
         lambda here: handlers.migration.Trust(here),
         kind=Kind.MIGRATION_KEYS,
     )
-    yield NodeStep(
-        "Prometheus metrics are configured",
-        "kvmha_metrics.managed",
-        lambda here: handlers.units.Metrics(here),
-    )
-    yield NodeStep(
-        "VM backups are scheduled",
-        "kvmha_vm_backups.scheduled",
-        lambda here: handlers.units.Backups(here),
-    )
+    yield METRICS
+    yield BACKUPS
 
 
 def _san(spec: ClusterSpec) -> Iterator[NodeStep]:
@@ -351,7 +353,7 @@ def vms(spec: ClusterSpec) -> Iterator[NodeStep]:
     yield from (domain(vm.name) for vm in spec.vms)
     cib = _cib(VMS_RUN, "vms", leases)
     yield replace(cib, is_partial=False, drift="CIB", due_with=(Cause.RUNNING_VM, Cause.STOPPED_VM))
-    yield from (_absent_vm(vm.name) for vm in spec.former_vms)
+    yield from (absent_vm(vm.name) for vm in spec.former_vms)
     yield from (_absent_volume(it.name) for it in model_volumes.volumes(spec) if not it.present)
 
 
@@ -368,7 +370,8 @@ def domain(vm: str) -> NodeStep:
     )
 
 
-def _absent_vm(vm: str) -> NodeStep:
+def absent_vm(vm: str) -> NodeStep:
+    """Return the step that shuts ``vm`` down, and removes it from the cluster."""
     return _on_storage(
         f"VM {vm} is out of the cluster",
         "pacemaker.vm_absent",

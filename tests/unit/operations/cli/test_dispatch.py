@@ -91,6 +91,8 @@ def test_check_prints_in_an_ascii_locale(tmp_path, monkeypatch):
         ("status drift=False --silent 3", {"drift": False, "silent": 3}),
         ("adopt-vm --test name=a from=b", {"name": "a", "from": "b", "test": True}),
         ("check", {}),
+        ("deploy 010 --test", {"name": "010", "test": True}),
+        ("plan tag:prod", {"name": "tag:prod"}),
     ],
 )
 def test_other_values_get_their_types(calls, line, named):
@@ -109,8 +111,8 @@ def test_other_values_get_their_types(calls, line, named):
         ("deploy --tes", "did you mean --test?"),
         ("deploy --test test=False", "test is given twice"),
         ("deplyo", "did you mean deploy?"),
-        ("delete-vm web1", "docs/how-to/vms.md#delete-a-vm"),
-        ("create", "docs/how-to/add-vm.md"),
+        ("destroy-vm web1", "kvmha delete-vm"),
+        ("create", "kvmha create-vm"),
         ("migrate_vm web1", "kvmha move-vm"),
         ("rebuild-vm web1", "kvmha --help lists all"),
         ("--test deploy", "the verb comes first"),

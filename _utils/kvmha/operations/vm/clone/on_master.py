@@ -20,11 +20,16 @@ from kvmha.stack.vm_backup.desired_domain import entry_note
 from kvmha.stack.vm_backup.store.source import require_name
 
 
-def apply(master: Master, request: Request, *, test: bool) -> dict[str, Any]:
-    """Clone a VM; return the changes and its pillar ``entry``. See ``salt-run kvmha.clone_vm``."""
+def apply(
+    master: Master, request: Request, *, test: bool, is_saved: bool = False
+) -> dict[str, Any]:
+    """Clone a VM; return the changes and its pillar ``entry``. See ``salt-run kvmha.clone_vm``.
+
+    With ``is_saved``, the caller adds the entry to the pillar, so the user is not told to.
+    """
     require_name(request.to)
     entry: dict[str, Any] = {}
-    work = partial(_plan, request=request, entry=entry)
+    work = partial(_plan, request=request, entry=entry, is_saved=is_saved)
     done = run(master, f"the clone of {request.vm}", work, confirm="", test=test, needs=BASIC)
     return done | {"entry": entry}
 
@@ -37,14 +42,14 @@ def abandon(job: Job, vm: str, *, test: bool) -> Plan:
     return Plan((Change(Action.RUN, f"vm:{vm}", None, "remove its unfinished clone"),))
 
 
-def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
+def _plan(job: Job, request: Request, entry: dict[str, Any], *, is_saved: bool) -> Work:
     vm_named(job.cluster, request.vm)
     node = node_with_storage(job, request.vm)
     seen = job.ask(node, on_node.preview, request)
     entry |= printable.data(seen.entry, printable.line)
 
     def closing() -> list[str]:
-        if any(vm.name == request.to for vm in job.cluster.vms):
+        if is_saved or any(vm.name == request.to for vm in job.cluster.vms):
             return []
         return [entry_note(entry), f"add that entry, then start {request.to} with: {DEPLOY}"]
 

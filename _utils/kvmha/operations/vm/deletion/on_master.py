@@ -12,6 +12,7 @@ from kvmha.core.plan import Plan
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
 from kvmha.operations.vm.deletion.on_node import delete_files, plan_deletion
@@ -51,7 +52,7 @@ def _plan(job: Job, vms: Sequence[str]) -> Work:
     steps = {vm: _step(job, vm) for vm in vms}
     absent = [vm.name for vm in job.cluster.former_vms if vm.name in vms]
     empty = [vm for vm in vms if not steps[vm].plan]
-    known = {*absent, *_deleted(job)}
+    known = {*absent, *deleted(job.master, job.cluster)}
     unknown = [vm for vm in empty if vm not in known]
     refuse([", ".join(steps[vm].plan.notes) or f"there is no VM {vm}" for vm in unknown])
     notes, names = [f"nothing is left of {vm}" for vm in empty], ",".join(vms)
@@ -73,17 +74,35 @@ def _step(job: Job, vm: str) -> JobStep:
     node = max(plans, key=lambda node: len(plans[node].changes))
 
     def _perform() -> Plan:
-        job.master.keep(job.cluster, _DELETED, _deleted(job) | {vm: float(job.master.world.now())})
+        _note_deletion(job, vm)
         job.announce(plans[node])
         return job.ask(node, delete_files, vm, plans[node].digest)
 
     return JobStep(plans[node], _perform)
 
 
-def _deleted(job: Job) -> dict[str, float]:
+def delete_now(job: Job, vm: str) -> Plan:
+    """Delete the files of ``vm``, which ``job`` has just removed from the cluster."""
+    job.look(job.needs)
+    if hosts := job.hosts([vm]):
+        raise KvmhaError(f"{vm} still runs on {', '.join(hosts)}, so its disks are kept")
+    if reasons := job.snapshot.unknown(Aspect.HYPERVISOR, job.master.in_service(job.cluster)):
+        raise KvmhaError("\n".join([f"{vm} may still run, so its disks are kept", *reasons]))
+    if not (step := _step(job, vm)).plan:
+        _note_deletion(job, vm)
+        return Plan()
+    return step.act() or step.plan
+
+
+def _note_deletion(job: Job, vm: str) -> None:
+    times = deleted(job.master, job.cluster) | {vm: float(job.master.world.now())}
+    job.master.keep(job.cluster, _DELETED, times)
+
+
+def deleted(master: Master, cluster: ClusterSpec) -> dict[str, float]:
     """Return the time at which each VM was deleted.
 
     The times are stored as floats because a VM may be named ``version``. An integer under that key
     would be mistaken for the version of the file format.
     """
-    return job.master.record(job.cluster, _DELETED, dict[str, float]) or {}
+    return master.record(cluster, _DELETED, dict[str, float]) or {}

@@ -56,7 +56,11 @@ def _plan(
     if survey.imported and any(vm.name == survey.name for vm in job.cluster.vms):
         return Work(notes=[*faults, f"{survey.name} is imported, and in the pillar"])
     places, unmapped = desired.connections(job.cluster, survey.machine, networks, nodes)
-    entry_with = partial(desired.entry, survey, filesystem, places)
+    inherited: dict[str, Any] = {"interfaces": []} if job.cluster.vm_defaults.interfaces else {}
+
+    def entry_with(drivers: Drivers, seen: Survey = survey) -> dict[str, Any]:
+        own = desired.entry(seen, filesystem, places, drivers)
+        return own if "interfaces" in own else own | inherited
 
     def closing() -> Iterator[str]:
         yield f"{survey.name} is in {survey.folder}; add this to vms in the pillar:"
@@ -66,7 +70,7 @@ def _plan(
     def _perform() -> None:
         done = job.task(node, on_node.convert, request, survey.stamp)
         drivers = done.imported or Drivers()
-        entry.update(desired.entry(done, filesystem, places, drivers))
+        entry.update(entry_with(drivers, done))
         warnings.extend(f"virt-v2v: {printable.line(text)}" for text in drivers.warnings)
 
     if survey.imported:

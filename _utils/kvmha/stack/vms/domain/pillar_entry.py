@@ -122,7 +122,8 @@ def snippet(
     item["interfaces"] = list(_interfaces(root))
     item["domain"] = _firmware(root)
     item["prefer"] = [host]
-    return {key: value for key, value in item.items() if value not in ([], {})}
+    inherited = [key for key in ("disks", "interfaces") if getattr(spec.vm_defaults, key)]
+    return {key: it for key, it in item.items() if it not in ([], {}) or key in inherited}
 
 
 def _disk(disk: Any, folder: str, paths: Mapping[str, PathFacts]) -> dict[str, Any]:

@@ -1,0 +1,1 @@
+"""Deploying some VMs, and nothing else. See ADR 113."""
