@@ -23,6 +23,7 @@ from kvmha.stack.handlers.units import Backups, Metrics
 from kvmha.stack.host.desired_timer import Settings
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.vm_backup.desired import TIMER
+from kvmha.stack.vms.files.tasks import lock
 from tests.simulated import real_modules
 from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_vms import NodeWithVms
@@ -70,6 +71,10 @@ class NodeWithVmDeployments(NodeWithVms):
             done, self.host.timer_settings = plan_copy(timer), self._copy(timer)
             return done
 
+        def holder(folder: str) -> str:
+            vm, hosts = Path(folder).name, self.cluster.hosts.values()
+            return next((f"a {it.tasks[vm]} on {it.name}" for it in hosts if vm in it.tasks), "")
+
         def install(_: Packages, _expect: str) -> Plan:
             done, self.host.lacks = Plan.from_dict(self.kvmha__packages_plan()), []
             return done
@@ -95,7 +100,7 @@ class NodeWithVmDeployments(NodeWithVms):
                 patch.object(RunningVms, "plan", plan_live),
                 patch.object(Labels, "plan", lambda _: Plan()),
                 patch.object(Metrics, "plan", lambda _: Plan()),
-                patch.object(on_node, "refuse_busy", lambda _: ()),
+                patch.object(lock, "holder", holder),
                 patch.object(on_node.definition, "not_done", lambda *_, **__: []),
                 patch.object(on_node.offers, "is_recorded", lambda *_: True),
                 patch.object(on_node.pending_adoption, "problems", lambda _: ()),

@@ -131,6 +131,13 @@ def test_a_host_with_a_newer_pillar_does_not_get_the_recorded_one(created):
     assert "ha-host2: has another pillar" in refusal(site, "set_vm app1 tags=prod")
 
 
+@pytest.mark.parametrize("command", ["set_vm app1 vcpus=2", "delete_vm app1 test=True"])
+def test_a_vm_that_a_task_has_locked_is_refused(created, command):
+    site = created.copy()
+    site.cluster.hosts["ha-host1"].tasks["app1"] = "restore"
+    assert "app1 is busy" in refusal(site, command)
+
+
 def test_without_a_record_the_hint_leads_to_a_running_vm(site_with):
     site = site_with(CLUSTER)
     assert "with save_only=True, then run salt-run kvmha.deploy" in refusal(site, CREATE)

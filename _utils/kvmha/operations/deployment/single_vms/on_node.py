@@ -96,8 +96,10 @@ def plan_steps(here: NodeContext, request: Request, renews_secrets: bool = False
             else:
                 plans[step.id] = Plan.from_dict(planned)
     stored = own.vms if here.node == request.leader else ()
-    notes = [note for vm in stored for note in refuse_busy(own.folder_of(vm))]
-    notes += [note for vm in stored for note in definition.not_done(own, vm, runs=True)]
+    for vm in request.vms if here.node == request.leader else ():  # also those that are removed
+        for filesystem in here.cluster.storage.filesystems:
+            refuse_busy(f"{filesystem.mount}/{vm}")
+    notes = [note for vm in stored for note in definition.not_done(own, vm, runs=True)]
     bridges = {card.bridge for vm in own.vms for card in vm.interfaces if card.bridge}
     return NodePlans(
         plans,
