@@ -45,6 +45,11 @@ EXCEPTIONS = {
         ("ClusterSpec.allow", "Vm.allow"),
         "tests/salt/test_allow.py: what a run may do, no part of a document",
     ),
+    "ClusterSpec.vm_commands": "tests/simulated/test_vm_deployments.py: it only refuses commands",
+    **dict.fromkeys(
+        (f"VmDefaults.{key}" for key in ("memory", "vcpus", "filesystem", "disks", "interfaces")),
+        "tests/unit/stack/pillar/test_loader.py: they become keys of the VMs",
+    ),
     "Deadlines.failover": "tests/unit/observing/problems/test_gates.py: how long gates wait",
 }
 

@@ -128,7 +128,9 @@ FORMATS = {
     "ssh.json": of_master("ssh.json", lambda s: s.cached("ssh.json", dict[str, dict[str, Any]])),
     "stop.json": of_master("stop.json", lambda s: cluster_wide._record(s.job)),
     "retired_ids.json": of_master("retired_ids.json", lambda s: retired_ids(s.job)),
-    "deleted_vms.json": of_master("deleted_vms.json", lambda s: deletion._deleted(s.job)),
+    "deleted_vms.json": of_master(
+        "deleted_vms.json", lambda s: deletion.deleted(s.job.master, s.job.cluster)
+    ),
     "excused.json": of_master("excused.json", lambda s: s.cached(excuses.RECORD, excuses.Excused)),
     ABSENT: of_master(ABSENT, lambda s: s.cached(ABSENT, Absent)),
     "names.json": of_master("names.json", lambda s: s.cached("names.json", Names)),

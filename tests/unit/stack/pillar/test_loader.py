@@ -364,9 +364,10 @@ def test_junk_anywhere_is_told_or_taken_but_never_a_traceback(draw, example):
 
 def test_a_vm_takes_the_defaults_that_it_leaves_out(example, changed):
     defaults = {"memory": "1GiB", "vcpus": 2, "interfaces": [{"bridge": "br0"}]}
-    defaults |= {"disks": [{"file": "os.qcow2", "size": "1GiB"}]}
+    defaults |= {"disks": [{"file": "os.qcow2", "size": "1GiB"}], "filesystem": "vmstore"}
     vms = [{"name": "a"}, {"name": "b", "memory": "2GiB", "cores": 4, "interfaces": []}]
     data = changed(example("three_node"), {"vm_defaults": defaults, "vms": vms})
     seen = [(vm.memory >> 30, vm.vcpus, len(vm.disks), len(vm.interfaces)) for vm in load(data).vms]
     assert seen == [(1, 2, 1, 1), (2, 4, 1, 0)]
+    assert load(data).vms[0].filesystem == "vmstore"
     assert load(data | {"yaml": ""}).vms[1].interfaces  # a form cannot leave a list out
