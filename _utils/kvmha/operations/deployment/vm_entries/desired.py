@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field
@@ -15,6 +14,7 @@ from kvmha.core import printable, secrets
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import Change
+from kvmha.core.serialize import to_dict
 from kvmha.stack.pillar.format_yaml import as_yaml
 
 Entry = Mapping[str, Any]
@@ -63,7 +63,7 @@ def changed(entry: Entry, options: Options, defaults: Entry) -> dict[str, Any]:
         own["tags"] = list(options.tags) or None
     if options.ssh_keys:
         own["seed"] = {"user_data": _cloud_config(options.ssh_keys)}
-    settings = json.loads(json.dumps(options.settings, default=str))  # without Salt's classes
+    settings = to_dict(options.settings)  # without Salt's classes
     _refuse_conflicts(own, settings)
     return _merged(_merged(entry, own), settings)
 
