@@ -366,7 +366,7 @@ def test_a_vm_takes_the_defaults_that_it_leaves_out(example, changed):
     defaults = {"memory": "1GiB", "vcpus": 2, "interfaces": [{"bridge": "br0"}]}
     defaults |= {"disks": [{"file": "os.qcow2", "size": "1GiB"}], "filesystem": "vmstore"}
     vms = [{"name": "a"}, {"name": "b", "memory": "2GiB", "cores": 4, "interfaces": []}]
-    data = changed(example("three_node"), {"vm_defaults": defaults, "vms": vms})
+    data = changed(example("three_node"), {"vm_defaults": defaults, "vms": vms, "validate": {}})
     seen = [(vm.memory >> 30, vm.vcpus, len(vm.disks), len(vm.interfaces)) for vm in load(data).vms]
     assert seen == [(1, 2, 1, 1), (2, 4, 1, 0)]
     assert load(data).vms[0].filesystem == "vmstore"
