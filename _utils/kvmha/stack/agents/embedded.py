@@ -1431,8 +1431,21 @@ SOURCES["fence_kvmha"] = r"""#!/bin/bash
 # Fences a dead host by SCSI persistent reservations, through the service kvmha-network-wait.
 # For any other host it fails at once, and Pacemaker goes on to SBD.
 # Installed by kvmha, which overwrites changes.
-source names.sh
-readonly run=${KVMHA_RUN:-$RUN}
+
+# The fencer passes its arguments as lines of the input. The prelude expects the action in $1.
+if [[ $1 == -o ]]; then
+    shift
+else
+    set -- reboot
+    while IFS='=' read -r name value; do
+        case $name in
+            action) set -- "$value" ;;
+            plug | nodename) host=$value ;;
+        esac
+    done
+fi
+source prelude.sh
+
 readonly PATIENCE=10 # seconds, as in the service
 
 metadata() {
@@ -1448,7 +1461,7 @@ metadata() {
 </resource-agent>'
 }
 
-fail() {
+refuse() { # the fencer logs the reason
     echo "$1" >&2
     exit 1
 }
@@ -1466,28 +1479,16 @@ ask_service() {
     local pipe=$run/fence-answer.$$
     local script='mkfifo -m 600 "$1" && exec 3<> "$1" 4<> "$2" &&
         echo "$3" >&4 && read -r answer <&3 && echo "$answer"'
-    timeout --signal=KILL "$PATIENCE" sh -c "$script" sh "$pipe" "$run/fence-requests" "$action $host $$"
-    timeout --signal=KILL 1 rm -f "$pipe"
+    within $PATIENCE sh -c "$script" sh "$pipe" "$run/fence-requests" "$action $host $$"
+    within 1 rm -f "$pipe"
 }
 
 fence() {
     local answer
-    if ! is_dead; then fail "$host is not silent on both the network and the SBD disks, so SBD fences it"; fi
+    if ! is_dead; then refuse "$host is not silent on both the network and the SBD disks, so SBD fences it"; fi
     answer=$(ask_service)
-    if [[ $answer != fenced ]]; then fail "SBD fences $host: ${answer:-kvmha-network-wait does not respond}"; fi
+    if [[ $answer != fenced ]]; then refuse "SBD fences $host: ${answer:-kvmha-network-wait does not respond}"; fi
 }
-
-action=reboot host=
-if [[ $1 == -o ]]; then
-    action=$2
-else
-    while IFS='=' read -r name value; do
-        case $name in
-            action) action=$value ;;
-            plug | nodename) host=$value ;;
-        esac
-    done
-fi
 
 case $action in
     metadata) metadata ;;
@@ -1495,7 +1496,7 @@ case $action in
     # stonith_admin --query asks for the list in place of a monitor.
     monitor | list | validate-all) ;;
     off | reboot) fence ;;
-    *) fail "fence_kvmha has no action $action" ;;
+    *) refuse "fence_kvmha has no action $action" ;;
 esac
 """
 
