@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from kvmha.core.errors import KvmhaError, texts
+from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.runner import Runner
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.modules import user_errors
@@ -21,6 +22,7 @@ from kvmha.observing.readers import host as readers_host
 from kvmha.observing.readers.on_node import observe
 from kvmha.operations.steps.layout import node_layout
 from kvmha.stack import handlers
+from kvmha.stack.disks import rescan
 from kvmha.stack.host import platforms
 from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.node_calls import Minion, NodeContext
@@ -72,10 +74,14 @@ def layout(spec: dict[str, Any] | None = None, sls: str = "") -> dict[str, Any]:
 
 
 @user_errors
-def disks_missing(spec: dict[str, Any] | None = None) -> list[str]:
+def disks_missing(spec: dict[str, Any] | None = None, scan: bool = False) -> list[str]:
     """Return the disks in the pillar that this node cannot use, with the reasons.
 
     Changes nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param bool scan: If one is missing, have the kernel look for new LUNs in its iSCSI sessions.
+        A later call shows the result. Default: False.
 
     CLI Example:
 
@@ -83,7 +89,10 @@ def disks_missing(spec: dict[str, Any] | None = None) -> list[str]:
 
         salt '*' kvmha.disks_missing
     """
-    return readers_host.disks_missing(load_own(__pillar__, spec))
+    missing = readers_host.disks_missing(load_own(__pillar__, spec))
+    if missing and scan:
+        upkeep(Upkeep.SCAN, rescan.find_new_luns)
+    return missing
 
 
 @user_errors

@@ -26,7 +26,6 @@ from kvmha.operations.host.rolling_restart import on_master as restart
 from kvmha.operations.steps import surveying
 from kvmha.operations.steps.state_runs import run_states
 from kvmha.operations.vm.migration import on_master as migration
-from kvmha.stack.disks import rescan
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -172,16 +171,9 @@ def disks_present(name: str, spec: dict[str, Any] | None = None) -> dict[str, An
         The disks are there:
           kvmha.disks_present: []
     """
-
-    def missing() -> list[str]:
-        reasons: list[str] = __salt__["kvmha.disks_missing"](spec)
-        if reasons and not __opts__["test"]:
-            rescan.find_new_luns()
-        return reasons
-
     return checked(
         name,
-        missing=missing,
+        missing=lambda: __salt__["kvmha.disks_missing"](spec, scan=not __opts__["test"]),
         test=__opts__["test"],
         timeout=30,
         comment=lambda: "All disks are present.",

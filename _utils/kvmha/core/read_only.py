@@ -21,6 +21,7 @@ class Upkeep(Enum):
     RECORD = auto()  # the master notes the fencing or the drift that it has seen
     MODULES = auto()  # nodes fetch the master's version of kvmha
     PROBE = auto()  # a folder is made and removed, to see if that works
+    SCAN = auto()  # the kernel looks for new LUNs
     OUTPUT = auto()  # the result goes to a file that the caller has named
 
 
