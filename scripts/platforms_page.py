@@ -60,8 +60,8 @@ _COROSYNC_2 = """
 The stand-in for SLES 15 has corosync 3. The main job has also passed there in a manual run with
 corosync 2.4.6, built without SUSE's patches: three hosts, one link, SBD, OCFS2 and a power loss.
 Pacemaker 2.1.5 and dlm_controld 4.1 were Debian's, each with an adapter for one call that 2.4
-lacks. The contract tests of the wait for a lost network have passed with that corosync, without
-Pacemaker. No cluster with corosync 2 was tested with two links or a qdevice."""
+lacks. Two such hosts have also waited out three minutes without their network, and made a fast
+failover. No cluster with corosync 2 was tested with two links or a qdevice."""
 _SELINUX = """
 ## SELinux
 
