@@ -103,9 +103,15 @@ def mbr(path: str, *parts: tuple[int, int], at: int = 0) -> None:
     write(path, at + 510, b"\x55\xaa")
 
 
+def only(device: str) -> list[str]:
+    """Return the options with which LVM does not open the disks of tests that run meanwhile."""
+    return ["--devices", device]
+
+
 def lvm(path: str) -> None:
     with loop(path) as device:
-        run("pvcreate", "-qq", "-y", str(Path(device).resolve()))
+        name = str(Path(device).resolve())
+        run("pvcreate", *only(name), "-qq", "-y", name)
 
 
 def classic_ocfs2(path: str) -> None:

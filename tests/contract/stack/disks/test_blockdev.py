@@ -152,11 +152,11 @@ def test_a_disk_and_its_partitions_are_open_together(parted):
         with Path(opened).open("rb") as stream:
             guest = subprocess.Popen(["sleep", "60"], stdin=stream)
         try:
-            assert openers.opener(asked) == f"open in sleep (pid {guest.pid})"
+            assert f"sleep (pid {guest.pid})" in openers.opener(asked)
         finally:
             guest.kill()
             guest.wait()
-        assert openers.opener(asked) == ""
+        assert "sleep" not in openers.opener(asked)  # any program may scan all disks
 
 
 def test_a_disk_that_a_program_has_open_is_not_wiped(disk, monkeypatch):

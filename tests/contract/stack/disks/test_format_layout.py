@@ -73,14 +73,14 @@ def volume(disk):
     kernel = ["--driverloaded", "n"]  # device-mapper is not needed for what is on the disk
     with disks.loop(disk) as name:
         device = str(Path(name).resolve())
-        disks.run("vgcreate", "-qq", "-y", group, device)
+        disks.run("vgcreate", *disks.only(device), "-qq", "-y", group, device)
         for letter in "ab":
             made = ["-an", "-Zn", "-Wn", "-qq", "-y", "-L", "20g", "-n", letter, group]
-            disks.run("lvcreate", *kernel, *made)
+            disks.run("lvcreate", *disks.only(device), *kernel, *made)
         listed = disks.run(
             *("pvs", "--segments", "--noheadings", "--units", "b", "--nosuffix"),
             *("--select", "lv_name=b", "-o", "pe_start,vg_extent_size,pvseg_start,pvseg_size"),
-            device,
+            *(*disks.only(device), device),
         )
     first, extent, start, count = map(int, listed.split())
     return first + extent * start, extent * count

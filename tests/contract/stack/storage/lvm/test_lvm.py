@@ -257,7 +257,8 @@ def test_a_backup_brings_back_a_removed_volume_but_never_drops_a_newer_one(pair)
 def test_the_disks_of_a_group_are_added_to_a_devices_file_that_exists(pair, spec, tmp_path):
     disks.run("vgcreate", "vg-vms", os.path.realpath(pair[0]))  # as on another host
     settings = {"devices/use_devicesfile": "1", "global/use_lvmlockd": "1"}
-    (tmp_path / "lvm.conf").write_text(lvm_conf.edit("", settings))
+    config = tmp_path / "lvm.conf"
+    config.write_text(lvm_conf.edit(config.read_text(), settings))
     listed = tmp_path / "devices/system.devices"
     devices_file.apply(Runner(), spec())
     assert not listed.exists() and not devices_file.plan(Runner(), spec())
