@@ -91,7 +91,7 @@ def disks_missing(spec: dict[str, Any] | None = None, scan: bool = False) -> lis
     """
     missing = readers_host.disks_missing(load_own(__pillar__, spec))
     if missing and scan:
-        upkeep(Upkeep.SCAN, rescan.find_new_luns)
+        upkeep(Upkeep.SCAN, lambda: missing.extend(rescan.find_new_luns()))
     return missing
 
 

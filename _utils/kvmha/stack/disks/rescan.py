@@ -54,12 +54,16 @@ def apply(runner: Runner, spec: ClusterSpec) -> None:
             )
 
 
-def find_new_luns() -> None:
-    """Have each iSCSI session look for LUNs that were mapped after its login."""
-    names = (session.name for session in Path("/sys/class/iscsi_host").glob("host*"))
-    triggers = {name: Path("/sys/class/scsi_host", name, "scan").resolve() for name in names}
+def find_new_luns(classes: Path = Path("/sys/class")) -> list[str]:
+    """Have each iSCSI session look for LUNs mapped after its login; return the failures."""
+    names = (session.name for session in (classes / "iscsi_host").glob("host*"))
+    triggers = {name: (classes / "scsi_host" / name / "scan").resolve() for name in names}
     scans = {name: partial(files.set_value, file, "- - -") for name, file in triggers.items()}
-    at_once(scans, _SCAN_SECONDS)
+    _, failures = at_once(scans, _SCAN_SECONDS)
+    return [
+        f"cannot scan {name} for new LUNs: {reason} (hint: see iscsiadm --mode session -P 3)"
+        for name, reason in sorted(failures.items())
+    ]
 
 
 def foreseen_size(path: str) -> int:
