@@ -102,6 +102,39 @@ def stack_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -
 
 
 @user_errors
+def remount_plan(spec: dict[str, Any] | None = None) -> dict[str, Any]:
+    """Plan the remount of each OCFS2 that lacks ``sync`` or ``barrier=1``. Changes nothing.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :return: The plan.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' ocfs2.remount_plan
+    """
+    return handlers.filesystems.Flushes(_here(spec)).plan().to_dict()
+
+
+@user_errors
+def remount_apply(spec: dict[str, Any] | None = None, expect: str | None = None) -> dict[str, Any]:
+    """Add ``sync`` and ``barrier=1`` to this node's OCFS2 mounts. Interrupts no VM.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str expect: Digest of the reviewed plan. The call fails if the plan has changed.
+    :return: The plan that was applied.
+
+    CLI Example:
+
+    .. code-block:: bash
+
+        salt '*' ocfs2.remount_apply
+    """
+    return handlers.filesystems.Flushes(_here(spec)).apply(expect).to_dict()
+
+
+@user_errors
 def mount_plan(
     filesystem: str, spec: dict[str, Any] | None = None, mounted: bool = True
 ) -> dict[str, Any]:

@@ -56,6 +56,24 @@ def stack_ready(
     )
 
 
+def remounted(
+    name: str, spec: dict[str, Any] | None = None, allow: str = "reload"
+) -> dict[str, Any]:
+    """Ensure the mounted OCFS2 filesystems have ``sync`` and ``barrier=1``. Safe at any time.
+
+    :param dict spec: Cluster configuration. Default: the pillar key ``kvmha`` of this minion.
+    :param str allow: Highest impact allowed. Default: ``reload``.
+
+    .. code-block:: yaml
+
+        OCFS2 keeps flushed writes:
+          ocfs2.remounted: []
+    """
+    return converged(
+        __salt__, __opts__, name, "ocfs2.remount_plan", "ocfs2.remount_apply", spec, allow=allow
+    )
+
+
 def mounted(
     name: str,
     filesystem: str | None = None,

@@ -17,4 +17,5 @@ readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
 readonly ROUTES=/etc/kvmha/migration-routes
+readonly OCFS2_OPTIONS=sync,barrier=1
 readonly TLS_NAME=migration.kvmha

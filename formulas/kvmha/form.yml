@@ -199,7 +199,8 @@ kvmha:
           $name: Options
           $type: text
           $default: noatime
-          $help: Mount options. For example noatime.
+          $help: Mount options. OCFS2 also gets sync and barrier=1, without which it loses flushed writes;
+            async and barrier=0 turn them off. For example noatime.
         max_nodes:
           $name: Max nodes
           $type: number

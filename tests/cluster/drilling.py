@@ -60,3 +60,15 @@ def assert_nothing_left(story: Story) -> None:
     assert first.run(PROPERTIES.format("stonith-enabled")).stdout.strip() == "true"
     said = first.run(PROPERTIES.format("stop-all-resources"), check=False).stdout.strip()
     assert said in ("", "false")
+
+
+def acceptance_test(story, *words):
+    """Return the answer of the acceptance test, with the checks' names under each verdict."""
+    command = ["salt-run", "--out=json", "-l", "quiet", "kvmha.acceptance_test", *words]
+    done = story.lab.master.run(command, check=False)
+    print(done.stderr, done.stdout)
+    answer = json.loads(done.stdout)
+    assert done.returncode == answer["retcode"]
+    for check in answer.get("checks", ()):
+        answer.setdefault(check["verdict"], []).append(check["name"])
+    return answer

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 import pytest
 
 from kvmha.stack.pillar.acceptance_vm import NAME
-from tests.cluster.drilling import assert_nothing_left
+from tests.cluster.drilling import acceptance_test, assert_nothing_left
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence]
 
@@ -26,18 +26,6 @@ TRACES = (
     f"ls -d /srv/vmstore/{NAME} /srv/vmstore/.{NAME}.unused /srv/fast/alpha/{NAME}/*Z;"
     f" cibadmin --query --scope configuration | grep {NAME}; virsh list --all --name | grep {NAME}"
 )
-
-
-def run(story, *words):
-    """Return the answer of the command, with the names of the checks under each verdict."""
-    command = ["salt-run", "--out=json", "-l", "quiet", "kvmha.acceptance_test", *words]
-    done = story.lab.master.run(command, check=False)
-    print(done.stderr, done.stdout)
-    answer = json.loads(done.stdout)
-    assert done.returncode == answer["retcode"]
-    for check in answer.get("checks", ()):
-        answer.setdefault(check["verdict"], []).append(check["name"])
-    return answer
 
 
 def assert_as_before(story):
@@ -71,9 +59,9 @@ def broken_fencing(story):
 
 @pytest.mark.disrupts(vms=[NAME])
 def test_it_fails_where_fencing_does_not_work(story):
-    assert run(story, "allow=resource_restart", "test=True")["retcode"] == 0
+    assert acceptance_test(story, "allow=resource_restart", "test=True")["retcode"] == 0
     with broken_fencing(story):
-        answer = run(story, "allow=resource_restart", "confirm=alpha")
+        answer = acceptance_test(story, "allow=resource_restart", "confirm=alpha")
     assert (answer["retcode"], answer["failed"]) == (1, FENCINGS[:1])
     assert answer["not run"] == [*FENCINGS[1:], "lose_san", "lose_network"]
     harmless = ["plan", "maintenance", "vm", "migration", "snapshot", "backup", "clean-up"]
@@ -84,7 +72,7 @@ def test_it_fails_where_fencing_does_not_work(story):
 
 @pytest.mark.disrupts(hosts=4, vms=["*"], reverts=[NAME])  # the new VM counts from zero
 def test_it_continues_and_passes_after_the_repair(story):
-    answer = run(story, "allow=resource_restart", "confirm=alpha")
+    answer = acceptance_test(story, "allow=resource_restart", "confirm=alpha")
     assert (answer["retcode"], answer["skipped"]) == (0, ["lose_link", "fast_failover"])
     assert {*FENCINGS, "lose_san", "lose_network"} <= {*answer["passed"]}
     faults = [it for it in answer["checks"] if it["name"] in (*FENCINGS, "lose_san")]

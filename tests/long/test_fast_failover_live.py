@@ -14,7 +14,7 @@ from kvmha.stack.services.network_wait import UNIT
 from lab import array
 from lab.array import Array
 from tests.cluster import fast_failover as fast
-from tests.cluster.drilling import assert_nothing_left, assert_passed, drill
+from tests.cluster.drilling import acceptance_test, assert_nothing_left
 from tests.cluster.network_outage import cut_all, cut_off, on_members, until_all, waited_out
 from tests.cluster.storage_loss import boots, recover, reset_since
 from tests.long.day_two import edited, run
@@ -231,10 +231,12 @@ def test_an_array_that_fails_the_proof_keeps_sbd_and_the_deployment_says_why(sto
         on_members(story, f"systemctl restart {UNIT}")
 
 
-@pytest.mark.disrupts(hosts=1)
-def test_the_drill(story):
+@pytest.mark.disrupts(hosts=5, vms=["*"])
+def test_the_acceptance_test_drills_the_lost_network_and_the_fast_failover(story):
     fast.until_ready(story)
-    assert_passed(drill(story, "fast_failover", "confirm=alpha"))
+    answer = acceptance_test(story, "allow=resource_restart", "confirm=alpha")
+    assert answer["retcode"] == 0
+    assert {"lose_network", "fast_failover"} <= {*answer["passed"]}
     recover(story)
     assert_nothing_left(story)
 

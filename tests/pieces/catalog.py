@@ -70,8 +70,8 @@ CORE = (
           live(dead_board=REST, network_wait=REST),
           Site(pillars.on_both_filesystems(3), bmc=True, kernel="compiled")),
     Piece("fast-failover", "a dead host is fenced by reservations on LIO; nobody else is",
-          live(fast_failover=REST),
-          Site(pillars.on_array(3, "gfs"), mem="1536M", array=_LUNS), then=[
+          live(flushed_writes=REST, fast_failover=REST),
+          Site(pillars.on_array(3, "gfs"), mem="1536M", array=_LUNS, kernel="compiled"), then=[
         Part(live(fast_failover=["two_hosts"]),
              Site(pillars.on_array(2), nodes=2, mem="1536M", array=_LUNS)),
     ]),

@@ -57,6 +57,24 @@ def test_a_stop_kills_a_task_without_fuser_which_a_dead_nas_blocks(host):
     assert host(f"agent start; {standin}; {task}; agent stop; state") == "0 0 unmounted"
 
 
+@pytest.mark.parametrize(
+    ("fstype", "own", "expected"),
+    [
+        ("ocfs2", "", "sync,barrier=1"),
+        ("ocfs2", "noatime,async", "sync,barrier=1,noatime,async"),
+        ("gfs2", "noatime", "noatime"),
+    ],
+)
+def test_ocfs2_is_mounted_so_that_it_keeps_flushed_writes(host, fstype, own, expected):
+    standin = (
+        "printf '#!/bin/sh\\necho $OCF_RESKEY_options > /run/options; exit 1' > /dev/shm/stock;"
+        " chmod +x /dev/shm/stock;"
+        " mount --bind /dev/shm/stock $OCF_ROOT/resource.d/heartbeat/Filesystem"
+    )
+    resource = f"export OCF_RESKEY_fstype={fstype} OCF_RESKEY_options={own}"
+    assert host(f"{standin}; {resource}; agent start; cat /run/options") == f"1 {expected}"
+
+
 def test_a_stop_that_leaves_the_mount_fails(host):
     standin = "mount --bind /usr/bin/true $OCF_ROOT/resource.d/heartbeat/Filesystem"
     assert host(f"agent start; {standin}; agent stop; state") == "0 1 mounted"

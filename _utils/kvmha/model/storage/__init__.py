@@ -33,7 +33,13 @@ class Filesystem:
         example="/dev/disk/by-id/scsi-vmstore",
     )
     mount: str = field("path", "Mount point.", example="/srv/vmstore")
-    options: str = field("text", "Mount options.", default="noatime", example="noatime")
+    options: str = field(
+        "text",
+        "Mount options. OCFS2 also gets sync and barrier=1, without which it loses flushed writes; "
+        "async and barrier=0 turn them off.",
+        default="noatime",
+        example="noatime",
+    )
     max_nodes: int = field(
         "integer",
         "Number of nodes that can mount the filesystem. It can be increased later, but not "

@@ -8,6 +8,7 @@ SOURCES["Filesystem"] = r"""#!/bin/bash
 #  * A mount is recognized whatever its disk is called now, and when the disk is gone.
 #  * The monitor touches neither disk nor filesystem, so it does not wait for a stalled array.
 #  * No failure on one host stops the filesystem on the others.
+#  * OCFS2 gets the options without which it loses flushed writes. The resource's own ones win.
 #  * A stop succeeds only when the filesystem is no longer mounted.
 # Installed by kvmha, which overwrites changes.
 source prelude.sh
@@ -93,6 +94,9 @@ monitor() {
 start() {
     if is_mounted; then return $OCF_SUCCESS; fi
     enter mounting "$device on $directory"
+    if [[ $fstype == ocfs2 ]]; then
+        export OCF_RESKEY_options=$OCFS2_OPTIONS${OCF_RESKEY_options:+,$OCF_RESKEY_options}
+    fi
     run_stock start || end_as_stock $?
     if ! is_mounted; then
         fail "$directory has a mount that is not $fstype: see findmnt $directory"
@@ -1919,6 +1923,7 @@ readonly POWEROFF=kvmha-poweroff
 readonly USED=kvmha-used-
 readonly HISTORY_NOTICE=kvmha-history
 readonly ROUTES=/etc/kvmha/migration-routes
+readonly OCFS2_OPTIONS=sync,barrier=1
 readonly TLS_NAME=migration.kvmha
 """
 

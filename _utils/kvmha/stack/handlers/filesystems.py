@@ -12,7 +12,7 @@ from kvmha.stack.pillar import load_storage
 from kvmha.stack.storage import on_volume
 from kvmha.stack.storage.gfs2 import gfs2
 from kvmha.stack.storage.local import local
-from kvmha.stack.storage.ocfs2 import o2cb, ocfs2
+from kvmha.stack.storage.ocfs2 import flushes, o2cb, ocfs2
 
 
 @immutable
@@ -84,6 +84,16 @@ class PacemakerStack(Handler):
 
     def _is_used(self) -> bool:
         return _storage(self.here).storage.ocfs2_stack == "pcmk"
+
+
+class Flushes(Handler):
+    """Adds the options that protect flushed writes to this node's OCFS2 mounts."""
+
+    def plan(self) -> Plan:
+        return flushes.plan(_storage(self.here))
+
+    def apply(self, expect: str | None) -> Plan:
+        return flushes.apply(self.here.runner, _storage(self.here), expect)
 
 
 class O2cbFiles(Handler):

@@ -200,6 +200,13 @@ def configured(spec: ClusterSpec) -> Iterator[NodeStep]:
         "kvmha_agents.installed",
         lambda here: handlers.pacemaker_node.Agents(here),
     )
+    if spec.storage.ocfs2_stack:  # after the agent that makes later mounts
+        yield NodeStep(
+            "OCFS2 keeps flushed writes",
+            "ocfs2.remounted",
+            lambda here: handlers.filesystems.Flushes(here),
+            drift="OCFS2 mounts",
+        )
     yield NodeStep(
         "Live migration is configured",
         "libvirt_migration.ready",

@@ -11,6 +11,7 @@ from kvmha.model.storage_part import HasStorage, StoragePart
 from kvmha.stack.host import format_fstab as fstab
 from kvmha.stack.host import host
 from kvmha.stack.storage import storage
+from kvmha.stack.storage.ocfs2 import flushes
 
 FSTAB = "/etc/fstab"
 _HINT = "check that the cluster is online (o2cb.online) and the disk is formatted; see dmesg"
@@ -18,9 +19,8 @@ _HINT = "check that the cluster is online (o2cb.online) and the disk is formatte
 
 def line(filesystem: Filesystem) -> str:
     """Return the line of fstab: after the network and the cluster stack are up."""
-    options = ",".join(
-        filter(None, (filesystem.options, "_netdev", "x-systemd.requires=o2cb.service"))
-    )
+    late = ("_netdev", "x-systemd.requires=o2cb.service")
+    options = ",".join(filter(None, (*flushes.options(filesystem), filesystem.options, *late)))
     return f"{filesystem.device} {filesystem.mount} {filesystem.type} {options} 0 0"
 
 
@@ -45,6 +45,8 @@ def plan(spec: HasStorage, name: str, *, mounted: bool, path: str = FSTAB) -> Pl
         )
     if mounted and not current:
         changes.append(Change(Action.RUN, f"mount:{filesystem.mount}", None, filesystem.device))
+    if mounted:
+        changes += flushes.remounts(filesystem)
     if current and not mounted:
         cost = Disruption.RESOURCE_RESTART
         changes.append(
@@ -73,6 +75,8 @@ def apply(
                 path, fstab.changed(text, filesystem.mount, line(filesystem) if mounted else None)
             )
             runner.run(["systemctl", "daemon-reload"])
+        elif change.address.startswith("remount:"):
+            flushes.remount(runner, change)
         elif mounted:
             files.make_folder(filesystem.mount)
             runner.run(["mount", filesystem.mount], timeout=300, hint=_HINT)

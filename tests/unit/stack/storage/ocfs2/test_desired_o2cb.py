@@ -145,7 +145,7 @@ def test_without_fencing_only_the_classic_stack_goes(example):
 
 def test_the_line_of_fstab_replaces_its_own_alone(part, spec, tmp_path):
     line = mounts.line(part.storage.filesystems[0])
-    assert "_netdev,x-systemd.requires=o2cb.service" in line
+    assert " sync,barrier=1,noatime,_netdev,x-systemd.requires=o2cb.service " in line
     text = "# /srv/vmstore\nUUID=1 / ext4 defaults 0 1\n/dev/old /srv/vmstore ocfs2 x 0 0\nlast\n"
     new = fstab.changed(text, "/srv/vmstore", line)
     assert new == text.replace("/dev/old /srv/vmstore ocfs2 x 0 0", line)

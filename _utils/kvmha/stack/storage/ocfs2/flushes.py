@@ -1,0 +1,88 @@
+"""The mount options without which OCFS2 loses writes that a guest has flushed.
+
+``sync``: a direct write into a hole changes the file's extents, but ``fsync`` does not commit
+that change (fs/ocfs2/aops.c: ``ocfs2_dio_end_io_write`` records no transaction for
+``ocfs2_sync_file``). On a synchronous mount, the write commits the journal itself, unless it is
+asynchronous I/O. ``barrier=1``: by default, OCFS2 passes no flush on to the array.
+
+The Filesystem agent and fstab mount with these options. They are not in the CIB, where a changed
+parameter restarts the filesystem's VMs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from kvmha.core.errors import Problem
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.core.runner import Runner
+from kvmha.model.cluster import ClusterSpec
+from kvmha.model.storage import Filesystem
+from kvmha.model.storage_part import HasStorage
+from kvmha.stack.agents.state import OCFS2_OPTIONS
+from kvmha.stack.disks import disk_sources
+from kvmha.stack.host import host
+
+_OPPOSITE = {"sync": "async", "barrier=1": "barrier=0"}
+
+
+def options(filesystem: Filesystem) -> list[str]:
+    """Return kvmha's options for ``filesystem``, except those that the pillar turns off."""
+    own = filesystem.options.split(",")
+    return [option for option in OCFS2_OPTIONS.split(",") if _OPPOSITE[option] not in own]
+
+
+def missing(filesystem: Filesystem, current: Sequence[str]) -> str:
+    """Return the options to add to a mount that has ``current``; none if it is read-only."""
+    return ",".join(it for it in options(filesystem) if "rw" in current and it not in current)
+
+
+def remounts(filesystem: Filesystem) -> list[Change]:
+    """Return the remount of ``filesystem``, if it is mounted here and lacks an option."""
+    if host.type_at(filesystem.mount) != "ocfs2":
+        return []
+    lacking = missing(filesystem, host.mount_options(filesystem.mount))
+    return [Change(Action.RUN, f"remount:{filesystem.mount}", None, lacking)] if lacking else []
+
+
+def remount(runner: Runner, change: Change) -> None:
+    """Carry out a change of ``remounts``. mount(8) keeps the other options; files stay open."""
+    point = change.address.removeprefix("remount:")
+    hint = "see dmesg; if the storage has stalled, repeat the command when it is back"
+    runner.run(["mount", "-o", f"remount,{change.new}", point], timeout=300, hint=hint)
+
+
+def plan(spec: HasStorage) -> Plan:
+    """Return the remounts that this node needs."""
+    changes = tuple(change for it in spec.storage.filesystems for change in remounts(it))
+    return Plan(changes, repr(changes))
+
+
+def apply(runner: Runner, spec: HasStorage, expect: str | None = None) -> Plan:
+    """Do what ``plan`` found. Raises StalePlan when the plan is not the expected one."""
+    todo = plan(spec)
+    todo.refuse_stale(expect)
+    for change in todo.changes:
+        remount(runner, change)
+    return todo
+
+
+def asynchronous_io(spec: ClusterSpec) -> Iterator[Problem]:
+    """Warn of each disk on OCFS2 that QEMU writes with asynchronous I/O."""
+    mounts = tuple(f"{it.mount}/" for it in spec.storage.filesystems if it.type == "ocfs2")
+    for index, vm in enumerate(spec.vms):
+        paths = {
+            target: disk_sources.path_of(spec, vm, disk)
+            for disk, target in disk_sources.targets(vm)
+        }
+        entries = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
+        for i, entry in enumerate(entries):
+            path = entry.source.file if entry.source else paths.get(str(entry.target.get("dev")))
+            mode = entry.driver.get("io", "threads")
+            if mode != "threads" and not entry.readonly and (path or "").startswith(mounts):
+                yield Problem(
+                    f"vms[{index}].domain.devices.disks[{i}].driver.io",
+                    f"with {mode} on OCFS2, {path} can lose flushed writes when its host dies",
+                    f"set io: threads, and restart {vm.name}",
+                    "OCFS2_ASYNCHRONOUS_IO",
+                )

@@ -1,0 +1,26 @@
+"""Which options a mounted OCFS2 lacks."""
+
+from __future__ import annotations
+
+import pytest
+
+from kvmha.model.storage import Filesystem
+from kvmha.stack.storage.ocfs2 import flushes
+
+DEFAULTS = "noatime,heartbeat=none,nointr,data=ordered,errors=remount-ro,cluster_stack=pcmk"
+
+
+@pytest.mark.parametrize(
+    ("pillar", "mounted", "expected"),
+    [
+        ("noatime", f"rw,{DEFAULTS}", "sync,barrier=1"),
+        ("noatime", f"rw,sync,{DEFAULTS}", "barrier=1"),
+        ("noatime", f"rw,sync,{DEFAULTS},barrier=1", ""),
+        ("noatime", f"ro,{DEFAULTS}", ""),
+        ("async", f"rw,{DEFAULTS}", "barrier=1"),
+        ("async,barrier=0", f"rw,{DEFAULTS}", ""),
+    ],
+)
+def test_missing_options(pillar, mounted, expected):
+    filesystem = Filesystem(name="vms", device="/dev/sdb", mount="/srv/vms", options=pillar)
+    assert flushes.missing(filesystem, mounted.split(",")) == expected
