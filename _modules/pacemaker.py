@@ -20,6 +20,7 @@ from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pillar import load_own
 from kvmha.stack.pillar.document import secrets_of
 from kvmha.stack.resources import apply as resources_apply
+from kvmha.stack.resources.fencing import for_dead_hosts
 from kvmha.stack.resources.retry_status import status_and_limits
 
 __opts__: dict[str, Any]
@@ -297,5 +298,5 @@ def fencing_answers(spec: dict[str, Any] | None = None) -> dict[str, Any]:
 
         salt ha-host1 pacemaker.fencing_answers
     """
-    names = [node.name for node in load_own(__pillar__, spec).nodes]
-    return fencer.answers(Runner(), names)
+    cluster = load_own(__pillar__, spec)
+    return fencer.answers(Runner(), [node.name for node in cluster.nodes], for_dead_hosts(cluster))

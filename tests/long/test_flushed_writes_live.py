@@ -26,14 +26,16 @@ for disk in disks:
 
 
 def options(node):
-    return set(node.run(f"findmnt -no OPTIONS {OCFS2}").stdout.strip().split(","))
+    listed = node.run(f"findmnt -no OPTIONS {OCFS2}").stdout.strip().split(",")
+    return {it for it in listed if not it.startswith("localalloc=")}  # OCFS2 adapts that
 
 
 def test_a_deployment_remounts_without_a_restart(story):
     node = story.lab.node(story.host_of("web1"))
     before = options(node)
     assert {"sync", "barrier=1"} <= before
-    node.run(f"mount -o remount,async,barrier=0 {OCFS2}")
+    node.run(f"mount -t ocfs2 -o remount,noatime /dev/mapper/vmstore {OCFS2}")
+    assert before - options(node) == {"sync", "barrier=1"}
     assert f"remount:{OCFS2}: sync,barrier=1" in run(story, "plan")
     story.deploy()
     assert options(node) == before

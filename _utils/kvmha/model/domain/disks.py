@@ -63,7 +63,7 @@ class DomainDisk:
     )
     device: str | None = xml_value("Device type: disk, cdrom, floppy or lun.", "@device", "cdrom")
     driver: Mapping[str, Scalar] = driver(
-        {"name": "qemu", "type": "raw", "cache": "none", "io": "native", "discard": "unmap"}
+        {"name": "qemu", "type": "raw", "cache": "none", "discard": "unmap"}
     )
     source: DiskSource | None = part("Storage that backs the disk.", DiskSource, "source")
     target: Mapping[str, Scalar] = attributes(

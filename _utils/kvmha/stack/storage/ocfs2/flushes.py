@@ -45,11 +45,22 @@ def remounts(filesystem: Filesystem) -> list[Change]:
     return [Change(Action.RUN, f"remount:{filesystem.mount}", None, lacking)] if lacking else []
 
 
-def remount(runner: Runner, change: Change) -> None:
-    """Carry out a change of ``remounts``. mount(8) keeps the other options; files stay open."""
-    point = change.address.removeprefix("remount:")
+def remount(runner: Runner, filesystem: Filesystem) -> None:
+    """Add the missing options to the mount of ``filesystem``. Its files stay open."""
+    command = remount_command(filesystem, host.mount_options(filesystem.mount))
     hint = "see dmesg; if the storage has stalled, repeat the command when it is back"
-    runner.run(["mount", "-o", f"remount,{change.new}", point], timeout=300, hint=hint)
+    runner.run(command, timeout=300, hint=hint)
+
+
+def remount_command(filesystem: Filesystem, current: Sequence[str]) -> list[str]:
+    """Return the command that keeps the ``current`` options, and adds the missing ones.
+
+    Under Pacemaker, the kernel lists ``heartbeat=none`` but refuses a remount with it. With the
+    device given, mount(8) does not read that list, and mount.ocfs2 adds the options of the stack.
+    """
+    kept = [it for it in current if not it.startswith(("heartbeat=", "cluster_stack="))]
+    wanted = ",".join(filter(None, ("remount", *kept, missing(filesystem, current))))
+    return ["mount", "-t", "ocfs2", "-o", wanted, filesystem.device, filesystem.mount]
 
 
 def plan(spec: HasStorage) -> Plan:
@@ -62,8 +73,8 @@ def apply(runner: Runner, spec: HasStorage, expect: str | None = None) -> Plan:
     """Do what ``plan`` found. Raises StalePlan when the plan is not the expected one."""
     todo = plan(spec)
     todo.refuse_stale(expect)
-    for change in todo.changes:
-        remount(runner, change)
+    for filesystem in filter(remounts, spec.storage.filesystems):
+        remount(runner, filesystem)
     return todo
 
 

@@ -76,7 +76,7 @@ def apply(
             )
             runner.run(["systemctl", "daemon-reload"])
         elif change.address.startswith("remount:"):
-            flushes.remount(runner, change)
+            flushes.remount(runner, filesystem)
         elif mounted:
             files.make_folder(filesystem.mount)
             runner.run(["mount", filesystem.mount], timeout=300, hint=_HINT)

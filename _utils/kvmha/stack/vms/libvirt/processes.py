@@ -7,6 +7,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from kvmha.core import files
+from kvmha.stack.host import processes as host_processes
 from kvmha.stack.host.processes import handles, link, processes
 
 _LIBVIRTS = Path("/run/libvirt/qemu")  # libvirt keeps a file NAME.pid of each domain there
@@ -19,13 +20,22 @@ def guests() -> tuple[str, ...]:
     return tuple(sorted(name for name, _ in guest_processes()))
 
 
+def qemus() -> Iterator[Path]:
+    """Yield the /proc directory of each QEMU, by its name: reading its arguments can hang.
+
+    Debian links ``kvm`` to QEMU, and libvirt's ``set_process_name`` calls it ``qemu:NAME``.
+    """
+    for process in processes():
+        program = host_processes.name(process)
+        if program == "kvm" or program.startswith((*_EMULATORS, "qemu:")):
+            yield process
+
+
 def guest_processes() -> list[tuple[str, int]]:
     """Return the VM and the ID of each QEMU process that libvirt has started."""
     found = []
-    for process in processes():
+    for process in qemus():
         try:
-            if not (process / "comm").read_bytes().startswith(b"qemu"):
-                continue
             arguments = (process / "cmdline").read_bytes().decode(errors="replace").split("\0")
         except OSError:  # it has ended
             continue

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kvmha.core import files
 from kvmha.stack.agents.state import RUN
-from kvmha.stack.host import processes
+from kvmha.stack.vms.libvirt.processes import qemus
 
 log = logging.getLogger(__name__)
 
@@ -41,8 +41,6 @@ class Guests:
 
 
 def _signal(number: signal.Signals) -> None:
-    for process in processes.processes():
-        name = processes.name(process)
-        if name == "kvm" or name.startswith(("qemu-system", "qemu-kvm")):
-            with suppress(ProcessLookupError):
-                os.kill(int(process.name), number)
+    for process in qemus():
+        with suppress(ProcessLookupError):
+            os.kill(int(process.name), number)
