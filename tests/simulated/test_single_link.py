@@ -4,4 +4,6 @@ from __future__ import annotations
 
 
 def test_the_plan_warns_of_a_single_link(site_with):
-    assert "LINK_SINGLE" in str(site_with({}).type("plan").answer)
+    answer = str(site_with({}).type("plan").answer)
+    assert "LINK_SINGLE" in answer
+    assert "restarts VMs if it lasts more than 3 minutes" in answer

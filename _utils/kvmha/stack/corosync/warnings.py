@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from kvmha.core.errors import Problem
+from kvmha.core.values import MINUTE
 from kvmha.model.cluster import ClusterSpec
+from kvmha.stack.corosync.desired_network_wait import OUTAGE, obstacle
 from kvmha.stack.corosync.quorum import votes_of
 
 
@@ -13,6 +15,8 @@ def single_link(spec: ClusterSpec) -> Iterator[Problem]:
     """Warn that one switch may separate all hosts."""
     if len(spec.nodes) > 1 and any(len(node.links) == 1 for node in spec.nodes):
         message = "corosync has a single link: an outage of its switch restarts VMs"
+        if not obstacle(spec):
+            message += f" if it lasts more than {OUTAGE // MINUTE} minutes"
         hint = "add a link on another switch, unless this one is a bond across two"
         yield Problem("nodes[].links", message, hint, "LINK_SINGLE")
 
