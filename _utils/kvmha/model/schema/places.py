@@ -16,6 +16,7 @@ _COMMON = 4  # a key at more places than this, such as timeout, says too little 
 # The words of Proxmox, Open vSwitch and network scripts for our keys.
 _SYNONYMS = {
     "vlan": ("tag", "tags", "vid", "pvid", "vlan_id", "vlan_tag"),
+    "fast_failover": ("failover",),  # the option of kvmha init
     "mac": ("hwaddr", "lladdr", "macaddr", "macaddress", "mac_address"),
 }
 

@@ -58,3 +58,8 @@ class Ocfs2:
         minimum=timedelta(seconds=2),
         example="2s",
     )
+
+    @property
+    def dead_seconds(self) -> int:
+        """The seconds without a disk heartbeat after which o2cb declares a node dead."""
+        return (self.heartbeat_threshold - 1) * 2

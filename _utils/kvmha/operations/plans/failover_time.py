@@ -23,6 +23,7 @@ from kvmha.stack.resources.fencing_order import boards, levels_of
 # Assumed, since no timeout decides them: a device switches a host off, and QEMU starts.
 _SWITCH, _START = 3 * SECOND, 4 * SECOND
 _RESERVING = SECOND  # the LUNs, in a fast failover
+_LONGEST_WATCHDOG = 120 * SECOND
 _PRICE = "a host that freezes wholly for four seconds is fenced"
 _KEYS = {  # the settings that affect the failover time, by kind of address
     "corosync.conf": ("totem.token", "totem.consensus", "totem.token_coefficient"),
@@ -45,7 +46,8 @@ class FailoverTime:
     ``needs_power`` is True if only BMCs can fence the node. All times then assume that the BMCs
     have power.
 
-    ``is_fast`` is True for a fast failover. ``fallback`` is then the total by SBD.
+    ``is_fast`` is True for a fast failover. ``fallback`` is then the total by SBD, and ``remedy``
+    names a setting that would shorten it. ``o2cb`` is the rest of that stack's own timeout.
     """
 
     seconds: int
@@ -60,6 +62,8 @@ class FailoverTime:
     with_power: int | None = None
     needs_power: bool = False
     is_fast: bool = False
+    remedy: str = ""
+    o2cb: int = 0
 
     def text(self) -> str:
         """Return the expected failover time and its parts as one line."""
@@ -67,19 +71,21 @@ class FailoverTime:
         if self.is_fast:
             token = whole_seconds(timeouts.FAST_TOKEN)
             consensus = self.detection - token
+            hint = f" (hint: {self.remedy})" if self.remedy else ""
             return (
                 f"{title} about {self.seconds} s (token {token}, consensus {consensus},"
                 f" fencing by {self.devices} {self.fencing}, start {self.start}), plus the guest's"
                 f" boot; up to {self.fallback} s by {SBD} if the host is not wholly dead. In"
-                f" return, {_PRICE}"
+                f" return, {_PRICE}{hint}"
             )
         about = "up to" if self.delays else "about"
         delays = f"delays {self.delays}, " if self.delays else ""
         timeout = f"timeout of {self.boards} {self.timeout}, " if self.boards else ""
+        o2cb = f"o2cb's timeout {self.o2cb}, " if self.o2cb else ""
         time = (
             f"{'up to' if self.boards else about} {self.seconds} s (detection {self.detection},"
-            f" {delays}{timeout}fencing by {self.devices} {self.fencing}, start {self.start}),"
-            " plus the guest's boot"
+            f" {delays}{timeout}fencing by {self.devices} {self.fencing}, {o2cb}start"
+            f" {self.start}), plus the guest's boot"
         )
         if self.needs_power:
             return f"{title} none while {self.devices} has no power; after a crash: {time}"
@@ -100,8 +106,8 @@ def expected(spec: ClusterSpec) -> FailoverTime | None:
 
 
 def offer(spec: ClusterSpec) -> str:
-    """Return the time and the price of ``fencing.fast_failover``, if it is off and would fit."""
-    if spec.fencing.fast_failover or not validate_fast_failover.fits(spec):
+    """Return the time and the price of ``fencing.fast_failover``, if it is off and permitted."""
+    if spec.fencing.fast_failover or validate_fast_failover.objection(spec):
         return ""
     time = expected(replace(spec, fencing=replace(spec.fencing, fast_failover=True)))
     return f"about {time.seconds} s after a power loss, but {_PRICE}" if time else ""
@@ -120,7 +126,25 @@ def _fast(spec: ClusterSpec, by_sbd: FailoverTime) -> FailoverTime:
         devices=RESERVATION,
         fallback=by_sbd.seconds,
         is_fast=True,
+        remedy=_remedy(spec),
     )
+
+
+def _remedy(spec: ClusterSpec) -> str:
+    """Return the watchdog timeout that allows the shortest consensus timeout, if that is longer."""
+    sbd = spec.fencing.sbd
+    for more in range(_LONGEST_WATCHDOG // SECOND) if sbd else ():
+        watchdog = timeouts.derive(spec).watchdog + more * SECOND
+        fencing = replace(spec.fencing, sbd=replace(sbd, watchdog_timeout=watchdog))
+        times = timeouts.derive(replace(spec, fencing=fencing))
+        if whole_seconds(short_consensus(times)) <= 1:
+            return (
+                f"fencing.sbd.watchdog_timeout: {whole_seconds(watchdog)}s would make consensus 1,"
+                f" and a fencing by {SBD} {2 * more} s longer"
+                if more
+                else ""
+            )
+    return ""
 
 
 def is_affected(changes: Iterable[Change]) -> bool:
@@ -167,13 +191,17 @@ def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
 
     detection, start = whole_seconds(times.token + times.consensus), whole_seconds(_START)
     timeout = whole_seconds(times.stonith_timeout)
+    o2cb = spec.storage.ocfs2.dead_seconds if spec.storage.ocfs2_stack == "o2cb" else 0
 
     def delays(index: int) -> int:
         return total(levels[: index + 1], 0) + whole_seconds(times.priority_delay)
 
-    def seconds(index: int) -> int:
+    def fenced(index: int) -> int:
         """Return the time if the level at ``index`` succeeds, after all earlier ones timed out."""
-        return detection + delays(index) + index * timeout + total([levels[index]], 1) + start
+        return detection + delays(index) + index * timeout + total([levels[index]], 1)
+
+    def seconds(index: int) -> int:
+        return max(fenced(index), o2cb) + start
 
     return FailoverTime(
         seconds=seconds(used),
@@ -187,4 +215,5 @@ def _of_node(spec: ClusterSpec, node: str) -> FailoverTime | None:
         timeout=used * timeout,
         with_power=seconds(0) if used else None,
         needs_power=not working,
+        o2cb=max(o2cb - fenced(used), 0),
     )

@@ -19,8 +19,10 @@ from kvmha.stack.vms.domain.desired_xml import encode
 
 # The names that a SCSI disk can have. Only a host can tell whether it is one.
 _LUN = re.compile(
+    r"(?!.*[-/](eui|nvme|uuid)\.)"  # the WWIDs of NVMe, in the name of a multipath map
     r"/dev/(sd[a-z]|mapper/|disk/(?!by-id/(nvme-|md-|virtio-|ata-|usb-|lvm-|dm-uuid-LVM-)))"
 )
+PARTITION = re.compile(r"[-_]part\d+\Z|(?<=dm-uuid-)part\d+-")
 _MULTIPATH = re.compile(r"/dev/(disk/by-id/dm-uuid-(part\d+-)?|mapper/)mpath")
 _VM_AGENT = re.compile(r"ocf:.*:(VirtualDomain|Xen)")
 _STORAGE_AGENT = re.compile(
@@ -77,7 +79,7 @@ def is_expected(spec: ClusterSpec) -> bool:
 
 def obstacle_warnings(spec: ClusterSpec) -> Iterator[Problem]:
     """Warn of each obstacle to ``fencing.fast_failover``."""
-    hint = "keep all writable data on the cluster's SAN LUNs, or remove fencing.fast_failover"
+    hint = "remove fencing.fast_failover, or see what it needs in docs/how-to/fencing.md"
     for it in _obstacles(spec) if spec.fencing.fast_failover else ():
         message = f"{it.reason}, so the cluster fences by SBD and has no fast failover"
         yield Problem(it.place, message, hint, "FAST_FAILOVER_BLOCKED")
@@ -93,7 +95,12 @@ def is_multipath(spec: ClusterSpec, device: str) -> bool:
 def _obstacles(spec: ClusterSpec) -> list[Writable]:
     if not writable(spec):
         return [Writable("storage", reason="the cluster has no shared storage")]
-    return [storage for storage in writable(spec) if storage.reason]
+    found = [storage for storage in writable(spec) if storage.reason]
+    whole = [it for it in spec.fencing.disks if _LUN.match(it) and not PARTITION.search(it)]
+    if spec.fencing.disks and not whole:
+        reason = "no SBD disk is a whole SCSI LUN, on which the array could be proven"
+        found.append(Writable("fencing.sbd.devices", reason=reason))
+    return found
 
 
 @derived
@@ -123,7 +130,7 @@ def _at(spec: ClusterSpec, place: str, path: str) -> Iterator[Writable]:
     elif path.startswith("/dev/drbd"):
         yield Writable(place, reason=f"{path} is on DRBD, which has no SCSI reservations")
     elif path.startswith("/dev/"):
-        yield Writable(place, reason=f"{path} is neither a SCSI LUN nor in storage.volume_groups")
+        yield Writable(place, reason=f"{path} is no SCSI LUN, and on none that the pillar lists")
     else:
         yield Writable(place, reason=f"{path} is outside the cluster's filesystems")
 

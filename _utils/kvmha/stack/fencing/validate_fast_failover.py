@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -15,25 +14,30 @@ from kvmha.model.rules import rule
 from kvmha.model.timeouts import FAST_TOKEN
 from kvmha.stack.disks.disk_sources import key, sources
 from kvmha.stack.fencing import desired_fast_failover
+from kvmha.stack.fencing.desired_fast_failover import PARTITION
 from kvmha.stack.resources.fencing_order import UNFENCING
 from kvmha.stack.resources.rules.objects import walked
 
 _KEY = "fencing.fast_failover"
-_PARTITION = re.compile(r"[-_]part\d+\Z|(?<=dm-uuid-)part\d+-")
 
 
-def fits(spec: ClusterSpec) -> bool:
-    """Return True if the key would work, as far as the pillar shows: on a SAN with multipath."""
+def objection(spec: ClusterSpec) -> str:
+    """Return the first reason why the key would be refused or have no effect, or ""."""
     rules = (
         *(fast_failover_has_sbd_disks, fast_failover_spares_sbd_disks),
         *(fast_failover_has_no_o2cb, fast_failover_is_managed),
         *(fast_failover_comes_first, fast_failover_is_not_delayed),
     )
     changed = replace(spec, fencing=replace(spec.fencing, fast_failover=True))
-    if any(any(check(changed)) for check in rules) or desired_fast_failover.obstacle(spec):
-        return False
+    refusals = (f"{it.place}: {it.message}" for check in rules for it in check(changed))
+    return next(refusals, desired_fast_failover.obstacle(spec)).removeprefix(f"{_KEY}: ")
+
+
+def fits(spec: ClusterSpec) -> bool:
+    """Return True if the key would work, as far as the pillar shows: on a SAN with multipath."""
     disks = desired_fast_failover.disks(spec)
-    return len(spec.nodes) > 1 and all(desired_fast_failover.is_multipath(spec, it) for it in disks)
+    has_paths = all(desired_fast_failover.is_multipath(spec, it) for it in disks)
+    return len(spec.nodes) > 1 and has_paths and not objection(spec)
 
 
 def _conflict(place: str, message: str, remedy: str, code: str) -> Problem:
@@ -58,9 +62,9 @@ def fast_failover_spares_sbd_disks(spec: ClusterSpec) -> Iterator[Problem]:
         return
     data = [*stored_on(spec), *((source.place, source.path) for source in sources(spec))]
     for place, disk in sbd_devices(spec):
-        lun = key(spec, _PARTITION.sub("", disk))
+        lun = key(spec, PARTITION.sub("", disk))
         others = ((where, path) for where, path in data if key(spec, path) != key(spec, disk))
-        if users := [where for where, path in others if key(spec, _PARTITION.sub("", path)) == lun]:
+        if users := [where for where, path in others if key(spec, PARTITION.sub("", path)) == lun]:
             message = f"is on the same LUN as {users[0]}, so a reservation would block SBD"
             yield _conflict(place, message, "give SBD its own LUN", "FAST_FAILOVER_SHARES_LUN")
 

@@ -23,7 +23,7 @@ from kvmha.stack.resources import placement
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.storage.multipath.warnings import path_warnings
-from kvmha.stack.storage.ocfs2.flushes import asynchronous_io
+from kvmha.stack.storage.ocfs2.warnings import asynchronous_io, unsafe_options
 from kvmha.stack.vms.domain.seed_formats import inline_seeds
 from kvmha.stack.vms.rules.identity import unstable_identities
 from kvmha.stack.vms.rules.open_ports import open_ports
@@ -42,7 +42,8 @@ def warnings(spec: ClusterSpec) -> list[Problem]:
         open_ports,
         *(_single_node, _names, _consent, _paths, _qdevice, _stops, _storage_failover, _times),
         *(fencing_loop, path_warnings, _aliases, _backups, _drbd, implied_pins, _too_large),
-        *(obstacle_warnings, _too_small, inline_seeds, unstable_identities, asynchronous_io),
+        *(obstacle_warnings, _too_small, inline_seeds, unstable_identities),
+        *(unsafe_options, asynchronous_io),
     )
     return [problem for check in checks for problem in check(spec)]
 

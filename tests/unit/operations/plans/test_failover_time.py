@@ -121,3 +121,17 @@ def test_an_obstacle_leaves_the_time_of_sbd(example, changed):
     pillar = changed(example("lab"), {"storage.filesystems[0].device": "/dev/drbd1"})
     with_key = changed(pillar, {"fencing.fast_failover": True})
     assert failover_time.expected(load(with_key)) == failover_time.expected(load(pillar))
+
+
+def test_a_slow_fast_failover_names_the_watchdog_timeout_that_mends_it(example, changed):
+    pillar = changed(example("lab"), {"fencing.fast_failover": True})
+    setting = failover_time.expected(load(pillar)).text().partition("(hint: ")[2]
+    key, seconds = setting.split()[:2]
+    mended = failover_time.expected(load(changed(pillar, {key.rstrip(":"): seconds})))
+    assert (mended.seconds, mended.remedy) == (10, "")
+
+
+def test_o2cb_holds_a_dead_hosts_files_until_its_own_timeout(example):
+    time = failover_time.expected(load(example("o2cb")))
+    assert time.seconds == 120 + time.start
+    assert "fencing by sbd 30, o2cb's timeout 77, start 4" in time.text()

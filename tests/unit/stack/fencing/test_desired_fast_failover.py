@@ -64,7 +64,7 @@ UNCOVERED = {
     f"{DOMAIN}/mnt/share is outside": {
         "vms[0].domain.devices.filesystems": [{"source": {"dir": "/mnt/share"}, "target": "a"}]
     },
-    f"{DOMAIN}/dev/other/b is neither": pool(type="logical", group="other") | IN_POOL,
+    f"{DOMAIN}/dev/other/b is no SCSI LUN": pool(type="logical", group="other") | IN_POOL,
     f"{DOMAIN}'web1' may use SCSI reservations": disk(
         "block", {"dev": LUN, "raw": ["<reservations managed='yes'/>"]}, device="lun"
     ),

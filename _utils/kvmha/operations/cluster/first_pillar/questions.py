@@ -13,6 +13,7 @@ from kvmha.operations.cluster.first_pillar.desired import Draft, spec_of, valida
 from kvmha.operations.cluster.first_pillar.dialogue import NONE, Dialogue, Question
 from kvmha.operations.cluster.first_pillar.inventory import SOFTDOG, Hosts, SharedDisk
 from kvmha.operations.plans import failover_time
+from kvmha.stack.fencing import validate_fast_failover
 
 _MOST_NODES = 32
 _FEW_MINIONS = 3  # more than these are probably not all meant
@@ -198,7 +199,8 @@ def _mount(dialogue: Dialogue, draft: Draft) -> Draft:
 
 
 def _fast_failover(dialogue: Dialogue, draft: Draft) -> Draft:
-    offer = failover_time.offer(spec_of(draft))
+    spec = spec_of(draft)
+    offer = failover_time.offer(spec) if validate_fast_failover.fits(spec) else ""
     if not (offer or dialogue.arguments.get("failover")):
         return draft
     choices = {"normal": "fencing by SBD"} | ({"fast": offer} if offer else {})

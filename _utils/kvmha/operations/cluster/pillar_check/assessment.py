@@ -21,6 +21,7 @@ from kvmha.operations.cluster.pillar_check import dependencies, host_loss
 from kvmha.operations.plans import failover_time
 from kvmha.stack.corosync import desired_network_wait, quorum
 from kvmha.stack.corosync.warnings import single_link
+from kvmha.stack.fencing import desired_fast_failover, validate_fast_failover
 from kvmha.stack.pillar.validate_backups import filesystem_with_backups
 from kvmha.stack.resources import storage_watch, uplink_watch
 from kvmha.stack.resources.fencing_order import boards
@@ -109,12 +110,12 @@ def assess(spec: ClusterSpec, *, is_short: bool = False) -> Assessment:
 
 
 def _fast_failover(spec: ClusterSpec) -> str:
-    if spec.fencing.diskless:
-        return "fencing.fast_failover does not apply: SBD has no disks"
-    if spec.storage.ocfs2_stack == "o2cb":
-        return "fencing.fast_failover does not apply: storage.ocfs2.stack is o2cb"
-    offer = failover_time.offer(spec)
-    return f"With fencing.fast_failover: {offer}" if offer else ""
+    if spec.fencing.fast_failover:
+        return ""
+    if reason := validate_fast_failover.objection(spec):
+        return f"fencing.fast_failover does not apply: {reason}"
+    condition = "" if validate_fast_failover.fits(spec) else ", on multipath LUNs"
+    return f"With fencing.fast_failover{condition}: {failover_time.offer(spec)}"
 
 
 def _summary(spec: ClusterSpec, *, is_short: bool) -> str:
@@ -324,6 +325,9 @@ def _rest(spec: ClusterSpec) -> _Findings:
     if names := [vm.name for vm in spec.vms if _tags_on_linux_bridge(vm)]:
         text = "whether {} can use a VLAN: a Linux bridge needs VLAN filtering and libvirt 11.0"
         yield _Finding(_UNKNOWN, text, names)
+    if desired_fast_failover.is_expected(spec):
+        text = "whether the array's reservations work: the proof needs two paths to an SBD disk"
+        yield _Finding(_UNKNOWN, text)
     if spec.moves:
         text = "whether the hosts' CPUs, versions and SELinux allow each migration"
         yield _Finding(_UNKNOWN, text)

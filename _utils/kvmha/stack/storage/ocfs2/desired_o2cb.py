@@ -94,7 +94,7 @@ def plan_files(spec: HasStorage, observed: ObservedFiles, config: str) -> Plan:
         changes.append(Change.between(f"file:{DROPIN}", observed.dropin, _DROPIN))
     if not observed.enabled:
         changes.append(Change(Action.RUN, f"service:{SERVICE}.enable", "disabled", "enable"))
-    seconds = (spec.storage.ocfs2.heartbeat_threshold - 1) * 2
+    seconds = spec.storage.ocfs2.dead_seconds
     note = f"a node is declared dead after {seconds} s without a disk heartbeat"
     return Plan(tuple(changes), fingerprint(observed), (note,))
 

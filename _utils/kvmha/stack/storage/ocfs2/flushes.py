@@ -11,25 +11,22 @@ parameter restarts the filesystem's VMs.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
-from kvmha.core.errors import Problem
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
-from kvmha.model.cluster import ClusterSpec
 from kvmha.model.storage import Filesystem
 from kvmha.model.storage_part import HasStorage
 from kvmha.stack.agents.state import OCFS2_OPTIONS
-from kvmha.stack.disks import disk_sources
 from kvmha.stack.host import host
 
-_OPPOSITE = {"sync": "async", "barrier=1": "barrier=0"}
+OPPOSITE = {"sync": "async", "barrier=1": "barrier=0"}
 
 
 def options(filesystem: Filesystem) -> list[str]:
     """Return kvmha's options for ``filesystem``, except those that the pillar turns off."""
     own = filesystem.options.split(",")
-    return [option for option in OCFS2_OPTIONS.split(",") if _OPPOSITE[option] not in own]
+    return [option for option in OCFS2_OPTIONS.split(",") if OPPOSITE[option] not in own]
 
 
 def missing(filesystem: Filesystem, current: Sequence[str]) -> str:
@@ -76,24 +73,3 @@ def apply(runner: Runner, spec: HasStorage, expect: str | None = None) -> Plan:
     for filesystem in filter(remounts, spec.storage.filesystems):
         remount(runner, filesystem)
     return todo
-
-
-def asynchronous_io(spec: ClusterSpec) -> Iterator[Problem]:
-    """Warn of each disk on OCFS2 that QEMU writes with asynchronous I/O."""
-    mounts = tuple(f"{it.mount}/" for it in spec.storage.filesystems if it.type == "ocfs2")
-    for index, vm in enumerate(spec.vms):
-        paths = {
-            target: disk_sources.path_of(spec, vm, disk)
-            for disk, target in disk_sources.targets(vm)
-        }
-        entries = vm.domain.devices.disks if vm.domain and vm.domain.devices else ()
-        for i, entry in enumerate(entries):
-            path = entry.source.file if entry.source else paths.get(str(entry.target.get("dev")))
-            mode = entry.driver.get("io", "threads")
-            if mode != "threads" and not entry.readonly and (path or "").startswith(mounts):
-                yield Problem(
-                    f"vms[{index}].domain.devices.disks[{i}].driver.io",
-                    f"with {mode} on OCFS2, {path} can lose flushed writes when its host dies",
-                    f"set io: threads, and restart {vm.name}",
-                    "OCFS2_ASYNCHRONOUS_IO",
-                )

@@ -183,14 +183,33 @@ def test_the_tolerated_loss_is_that_of_trying_all_combinations(votes, tie_breake
     [
         ("three_node", {}, "With fencing.fast_failover: about 10 s after a power loss, but a host"),
         ("three_node", {"fencing.fast_failover": True}, ""),
-        ("three_node", {"corosync.token": "3s"}, ""),
-        ("three_node", {"storage.filesystems[0].device": "/dev/disk/by-id/scsi-one-path"}, ""),
-        ("three_node", {"storage.filesystems[0].device": "/dev/drbd1"}, ""),
-        ("diskless", {}, "fencing.fast_failover does not apply: SBD has no disks"),
-        ("o2cb", {}, "fencing.fast_failover does not apply: storage.ocfs2.stack is o2cb"),
+        ("three_node", {"corosync.token": "3s"}, "does not apply: corosync.token: "),
+        (
+            "three_node",
+            {"storage.filesystems[0].device": "/dev/disk/by-id/scsi-one"},
+            "on multipath LUNs: about 10 s",
+        ),
+        ("three_node", {"storage.filesystems[0].device": "/dev/drbd1"}, "is on DRBD"),
+        (
+            "three_node",
+            {"storage.filesystems[0].device": "/dev/disk/by-id/dm-uuid-mpath-eui.0025"},
+            "is no SCSI LUN",
+        ),
+        (
+            "three_node",
+            {"fencing.sbd.devices": ["/dev/disk/by-id/scsi-sbd-part1"]},
+            "a whole SCSI LUN",
+        ),
+        (
+            "three_node",
+            {"fencing.sbd.devices": ["/dev/disk/by-id/nvme-eui.0025"]},
+            "a whole SCSI LUN",
+        ),
+        ("diskless", {}, "fencing.fast_failover does not apply: needs SBD disks"),
+        ("o2cb", {}, "fencing.fast_failover does not apply: storage.ocfs2.stack: o2cb recovers"),
     ],
 )
-def test_the_fast_failover_is_offered_only_where_it_fits(example, changed, name, changes, words):
+def test_the_fast_failover_is_offered_or_ruled_out(example, changed, name, changes, words):
     assessment = assess(load(changed(example(name), changes)))
     assert bool(assessment.fast_failover) == bool(words) and words in assessment.text()
 
