@@ -1,6 +1,7 @@
 """Validate pillar files and export their JSON Schema, without contacting a node."""
 
 from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from salt.utils.yamlloader import SaltYamlSafeLoader
@@ -29,7 +30,8 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
     Changes nothing.
 
     :param str paths: SLS or YAML files without Jinja: the files of one pillar, or one file for
-        each cluster or export. Default: the pillar as the master renders it.
+        each cluster or export. The VMs in kvmha's own files are added. Default: the pillar as the
+        master renders it.
     :param str minion: Check the rendered pillar of this node, instead of the master's.
 
     CLI Example:
@@ -50,7 +52,8 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
             raise KvmhaError("minion= does not apply to files", hint="remove minion=, or the files")
         if paths:
             names = [own_path(__opts__, str(path)) for path in paths]
-            findings = pillar.findings(names, SaltYamlSafeLoader, _grains)
+            config = Path(__opts__["conf_file"]).parent
+            findings = pillar.findings(names, SaltYamlSafeLoader, _grains, config)
         else:
             findings = pillar.rendered_findings(*rendered_in_memory(__opts__, minion), _grains)
     except KvmhaError as error:

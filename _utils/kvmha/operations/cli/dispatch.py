@@ -151,7 +151,10 @@ def _check(options: argparse.Namespace) -> int:
     except ModuleNotFoundError as error:
         hint = "install kvmha with pip, which adds lxml and PyYAML"
         raise KvmhaError(f"{sys.executable} has no module {error.name}", hint=hint) from None
-    answer = check_files(options.files, is_short=not options.out)
+    from kvmha.operations.cli.completion import config_dir
+
+    config = config_dir(options.config_dir)
+    answer = check_files(options.files, is_short=not options.out, config=config)
     shown = json.dumps(answer, indent=4) if options.out else as_typed(text(answer))
     sys.stdout.write(f"{shown}\n")
     return int(answer["retcode"])

@@ -151,6 +151,11 @@ def located(root: Any, problems: Iterable[Problem]) -> list[Finding]:
     return [Finding(*position(_deepest(root, problem.place)[0]), problem) for problem in problems]
 
 
+def located_in_item(root: Any, problem: Problem) -> Finding:
+    """Return ``problem`` as a finding in a file whose keys are not below ``kvmha``."""
+    return Finding(*position(_descend(root, problem.place)[0]), problem)
+
+
 def unmatched(root: Any, place: str) -> str:
     """Return the trailing part of the key path ``place`` that does not exist in the file."""
     return _deepest(root, place)[1]
@@ -190,8 +195,11 @@ def _repeated(node: Any, place: str) -> Iterator[Finding]:
 
 def _deepest(root: Any, place: str) -> tuple[Any, str]:
     """Return the key or list item that is nearest to ``place``, and the rest of ``place``."""
+    return _descend(root, place if place == KEY else f"{KEY}.{place}")
+
+
+def _descend(root: Any, rest: str) -> tuple[Any, str]:
     marker, node = root, root
-    rest = place if place == KEY else f"{KEY}.{place}"
     while rest and node is not None:
         marker, node, rest = _step(node, rest, marker)
     return marker, rest

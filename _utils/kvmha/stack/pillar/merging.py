@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from kvmha.core.errors import Problem
+from kvmha.core.values import is_file_name
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import is_part
 from kvmha.model.schema.fields import fields_of
-from kvmha.stack.pillar.format_file import KEY, Finding, located, unmatched
+from kvmha.stack.pillar.format_file import KEY, Finding, located, located_in_item, unmatched
 
 
 @dataclass
@@ -56,8 +57,44 @@ def merge(files: Sequence[PillarFile]) -> tuple[Any, list[Problem]]:
     return document, warnings
 
 
-def source(files: Sequence[PillarFile], problem: Problem) -> tuple[PillarFile, Finding]:
-    """Return the file whose value has caused ``problem`` in the merged document, and the line."""
+def cluster_names(file: PillarFile) -> list[str]:
+    """Return the valid names in the section ``cluster`` of ``file``, the current one first."""
+    cluster = file.pillar[KEY]["cluster"]
+    if not isinstance(cluster, Mapping):
+        return []
+    former = cluster.get("former_names")
+    names = (cluster.get("name"), *(former if isinstance(former, list) else [former]))
+    texts = (str(name).strip() for name in names if isinstance(name, str | int))
+    return [name for name in texts if is_file_name(name)]
+
+
+def as_vm(file: PillarFile, vm: str) -> PillarFile | Finding:
+    """Return kvmha's own ``file`` for ``vm``, or the reason why the external pillar refuses it."""
+    if isinstance(file.pillar, Mapping) and file.pillar.get("name") == vm:
+        return file
+    hint = "the file has the keys of one item of vms, and is called after its VM"
+    return Finding(1, 1, Problem("name", f"must be {vm}", hint, "MISSING"))
+
+
+def with_vms(document: Any, vms: Sequence[PillarFile]) -> tuple[Any, dict[str, PillarFile]]:
+    """Append kvmha's own files to ``vms``, as the external pillar does; also return their keys."""
+    listed = (document.get("vms") or []) if vms else None
+    if not isinstance(listed, list):
+        return document, {}
+    items = {f"vms[{index}]": file for index, file in enumerate(vms, len(listed))}
+    return {**document, "vms": [*listed, *(file.pillar for file in vms)]}, items
+
+
+def source(
+    files: Sequence[PillarFile], problem: Problem, items: Mapping[str, PillarFile] | None = None
+) -> tuple[PillarFile, Finding]:
+    """Return the file whose value has caused ``problem`` in the merged document, and the line.
+
+    ``items`` comes from ``with_vms``.
+    """
+    item, _, key = problem.place.partition(".")
+    if own := (items or {}).get(item):
+        return own, located_in_item(own.root, replace(problem, place=key or "file"))
     place = problem.place.partition("[")[0]  # a list comes from one file
     file = min(reversed(files), key=lambda file: len(unmatched(file.root, place)))
     return file, located(file.root, [problem])[0]

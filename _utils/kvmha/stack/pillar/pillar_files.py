@@ -51,15 +51,20 @@ class Findings(TypedDict):
     clusters: dict[str, ClusterSpec]
 
 
-def findings(paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains) -> Findings:
+def findings(
+    paths: Iterable[str], loader: type[yaml.SafeLoader], grains: Grains, config: Path | None = None
+) -> Findings:
     """Validate pillar files: merged if they describe one cluster, otherwise one by one.
 
     ``loader`` reads YAML as Salt does. ``grains`` returns the known grains of minions, by ID.
+    A cluster gets the VMs in kvmha's own files, if ``config`` is the folder of its master.
     """
     read = [read_file(path, loader) for path in dict.fromkeys(paths)]
     clusters = {}
     for group in _groups(read, grains):
-        if spec := _check_group(group, grains):
+        own = _vm_files(group, config, loader) if config else []
+        read += own
+        if spec := _check_group(group, grains, own):
             clusters[next((it for it in group if it.has("cluster")), group[0]).path] = spec
     return {
         "checked": [file.path for file in read],
@@ -114,8 +119,34 @@ def _syntax_position(path: str) -> str:
     return ""
 
 
-def read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
-    """Read and parse a pillar file; a file that cannot be read has only ``problems``."""
+def _vm_files(
+    group: Sequence[PillarFile], config: Path, loader: type[yaml.SafeLoader]
+) -> list[PillarFile]:
+    """Read the files that the external pillar would add to the cluster in ``group``."""
+    file = next((it for it in group if it.has("cluster")), None)
+    if not file or is_part(file.pillar[KEY]):
+        return []
+    for name in merging.cluster_names(file):
+        folder = config / "kvmha" / name / "vms"
+        try:
+            paths = [path for path in folder.iterdir() if path.match("[!.]*.yaml")]
+        except PermissionError:
+            message = f"the VMs in {folder} were not checked: permission denied"
+            problem = Problem("file", message, "repeat the command as root", "BESIDE")
+            file.warnings.append(Finding(1, 1, problem))
+            break
+        except OSError:
+            continue
+        by_vm = sorted(paths, key=lambda path: path.stem)
+        return [read_file(str(path), loader, vm=path.stem) for path in by_vm]
+    return []
+
+
+def read_file(path: str, loader: type[yaml.SafeLoader], *, vm: str = "") -> PillarFile:
+    """Read and parse a pillar file; a file that cannot be read has only ``problems``.
+
+    kvmha's own file for a ``vm`` has one item of ``vms``, and Salt does not render it.
+    """
     try:
         with Path(path).open("rb") as stream:
             data = files.content(stream, path, limits.PILLAR)
@@ -127,9 +158,8 @@ def read_file(path: str, loader: type[yaml.SafeLoader]) -> PillarFile:
     except KvmhaError as error:
         stopper = Finding(1, 1, Problem("file", limits.PILLAR.excess, error.hint, "TOO_LARGE"))
     else:
-        parsed = (
-            format_file.wide(text) or format_file.unrendered(text) or _parse(path, text, loader)
-        )
+        unrendered = None if vm else format_file.unrendered(text)
+        parsed = format_file.wide(text) or unrendered or _parse(path, text, loader, vm)
         if isinstance(parsed, PillarFile):
             return parsed
         stopper = parsed
@@ -142,7 +172,7 @@ def _lines(path: str, findings: Iterable[Finding]) -> list[str]:
     return [f"{path}:{finding}" for finding in ordered]
 
 
-def _parse(path: str, text: str, loader: type[yaml.SafeLoader]) -> PillarFile | Finding:
+def _parse(path: str, text: str, loader: type[yaml.SafeLoader], vm: str) -> PillarFile | Finding:
     """Parse a pillar file and collect its YAML errors; return a Finding if it cannot be parsed."""
     try:
         if excess := extent.first_excess(yaml.parse(text, loader)):
@@ -155,6 +185,8 @@ def _parse(path: str, text: str, loader: type[yaml.SafeLoader]) -> PillarFile | 
         return format_file.not_yaml(error, text)
     except (RecursionError, AttributeError, KeyError, ValueError) as error:
         return format_file.beyond_python(error, text)
+    if vm:
+        return merging.as_vm(PillarFile(path, root, pillar, repeated), vm)
     is_companion = isinstance(pillar, Mapping) and pillar.keys() & _COMPANIONS
     if not is_companion and (missing := format_file.without_key(root)):
         return PillarFile(path, problems=[missing, *repeated])
@@ -206,8 +238,15 @@ def _conflicts(group: Sequence[PillarFile], grains: Grains) -> list[Problem]:
     return [replace(it, message=f"if these files are one pillar: {it.message}") for it in problems]
 
 
-def _check_group(group: Sequence[PillarFile], grains: Grains) -> ClusterSpec | None:
-    """Add the findings of the merged document to its files; return its cluster if it is valid."""
+def _check_group(
+    group: Sequence[PillarFile], grains: Grains, vms: Sequence[PillarFile]
+) -> ClusterSpec | None:
+    """Add the findings of the merged document to its files; return its cluster if it is valid.
+
+    ``vms`` are kvmha's own files.
+    """
+    if any(file.root is None for file in vms):
+        return None  # the others may name its VM
     try:
         for file in group:
             extent.check(file.pillar[KEY])  # before merging follows its aliases
@@ -215,12 +254,13 @@ def _check_group(group: Sequence[PillarFile], grains: Grains) -> ClusterSpec | N
         file.problems += format_file.located(file.root, error.problems)
         return None
     document, lost = merging.merge(group)
+    document, items = merging.with_vms(document, vms)
     spec, problems, remarks = _check_document(document, grains)
-    for file, finding in (merging.source(group, problem) for problem in problems):
+    for file, finding in (merging.source(group, problem, items) for problem in problems):
         file.problems.append(finding)
-    for file, finding in (merging.source(group, remark) for remark in (*lost, *remarks)):
+    for file, finding in (merging.source(group, remark, items) for remark in (*lost, *remarks)):
         file.warnings.append(finding)
-    return None if any(file.problems for file in group) else spec
+    return None if any(file.problems for file in (*group, *vms)) else spec
 
 
 def _check_document(

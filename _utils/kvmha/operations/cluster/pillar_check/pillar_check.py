@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
+from pathlib import Path
 from typing import Any
 
 from kvmha.core import printable
@@ -12,11 +15,15 @@ from kvmha.stack.pillar import pillar_files as pillar
 from kvmha.stack.pillar.format_yaml import PillarLoader
 
 _WARNINGS_OF_A_KIND = 3
+_VM_FILE = re.compile(r"(.*/kvmha/[^/]+/vms)/[^/]+\.yaml")
 
 
-def check_files(paths: Sequence[str], *, is_short: bool = False) -> dict[str, Any]:
-    """Return the ``answer`` for pillar files, without any knowledge of the hosts."""
-    return answer(pillar.findings(paths, PillarLoader, lambda _minions: {}), is_short=is_short)
+def check_files(
+    paths: Sequence[str], *, is_short: bool = False, config: Path | None = None
+) -> dict[str, Any]:
+    """Return the ``answer`` for pillar files; ``config`` is the folder of a master, if any."""
+    findings = pillar.findings(paths, PillarLoader, lambda _minions: {}, config)
+    return answer(findings, is_short=is_short)
 
 
 def answer(findings: pillar.Findings, *, is_short: bool = False) -> dict[str, Any]:
@@ -44,11 +51,18 @@ def text(answer: Mapping[str, Any]) -> str:
     lines = _folded(answer["warnings"])
     if answer["problems"]:
         return printable.text("\n".join([*lines, *answer["problems"]]))
-    lines.append(f"No errors in {', '.join(answer['checked'])}.")
+    lines.append(f"No errors in {_files(answer['checked'])}.")
     for source, assessment in answer["assessments"].items():
         title = f"{source}: " if len(answer["assessments"]) > 1 else ""
         lines += ["", title + Assessment(**assessment).text()]
     return printable.text("\n".join(lines))
+
+
+def _files(checked: Sequence[str]) -> str:
+    """Return the names of the files, with kvmha's own as their folder and number."""
+    own = Counter(found[1] for path in checked if (found := _VM_FILE.fullmatch(path)))
+    folders = (f"{printable.counted(count, 'VM')} in {folder}" for folder, count in own.items())
+    return ", ".join([*(path for path in checked if not _VM_FILE.fullmatch(path)), *folders])
 
 
 def _folded(warnings: Sequence[str]) -> list[str]:
