@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -10,18 +11,24 @@ from kvmha.core import files, values
 from kvmha.core.errors import Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import Action, Change, Disruption, Plan
+from kvmha.core.printable import some
 from kvmha.core.runner import Runner
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import known
 from kvmha.stack.disks.disk_sources import sources
+from kvmha.stack.disks.format_written import RECORD
 from kvmha.stack.host import host
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.vms.domain import format as domain
+from kvmha.stack.vms.domain.desired_disks import ANSWERS, SEED
 from kvmha.stack.vms.files import images, layers
 from kvmha.stack.vms.files.guard import chains
 from kvmha.stack.vms.files.tasks.lock import refuse_busy
 from kvmha.stack.vms.libvirt.client import Libvirt
+
+_MOST = 5  # names in a note
+_BEFORE_XML = (RECORD, SEED, ANSWERS, "import.json")
 
 
 def folders(spec: ClusterSpec) -> list[Path]:
@@ -37,58 +44,95 @@ def _vm_folders(spec: ClusterSpec) -> Iterator[Path]:
                 yield folder
 
 
-def plan(runner: Runner, spec: ClusterSpec, vm: str) -> Plan:
+def plan(runner: Runner, spec: ClusterSpec, vm: str, named: Sequence[str] = ()) -> Plan:
     """Plan to delete the files of the removed ``vm``; raise Refused if one may still be in use."""
     if any(other.name == vm for other in spec.vms):
         raise Refused(
             f"{vm} is still in the pillar", hint="set state: absent for the VM and deploy first"
         )
-    homes = [folder for folder in folders(spec) if folder.name == vm]
-    if not homes:
+    if not (named or _homes(spec, vm)):
         names = [folder.name for folder in folders(spec)]
         return Plan(notes=(f"no leftover directory found for {vm}; {known(vm, names)}",))
-    for home in homes:
-        refuse_busy(str(home))
-    named = [path for home in homes for path in _sources(files.read(_xml(home)) or "")]
-    disks = [Path(path) for name in named for path in layers.existing(name)]
-    annexes = [Path(item.mount, vm) for item in spec.storage.filesystems]
-    doomed = [path for path in disks if path.parent in annexes and path.parent not in homes]
+    for folder in _homes(spec, vm) or _own_folders(spec, vm):
+        refuse_busy(str(folder))
+    if todo := listing(spec, vm, named):
+        _refuse_used(runner, spec, vm, [*_homes(spec, vm), *_paths(todo)])
+    return todo
+
+
+def listing(spec: ClusterSpec, vm: str, named: Sequence[str] = ()) -> Plan:
+    """Return the deletion of the files of ``vm``, whether or not they are in use.
+
+    A folder with the VM's domain XML is wholly the VM's. Any other folder of its name may be
+    somebody else's: there, only the VM's disks count, and the files that kvmha makes before the
+    XML. ``named`` has the paths in the VM's entry, for a VM that has no XML yet; its caller
+    reports the disks that are elsewhere.
+    """
+    homes, own = _homes(spec, vm), _own_folders(spec, vm)
+    sources = [path for home in homes for path in _sources(files.read(_xml(home)) or "")]
+    disks = [Path(path) for name in sources for path in layers.existing(name)]
+    others = [folder for folder in own if folder not in homes]
+    doomed = [path for path in disks if path.parent in others and path.exists()]
+    doomed += [path for folder in others for path in _unfinished(folder, named)]
     doomed += [path for home in homes for path in sorted(home.rglob("*")) if not path.is_dir()]
     doomed = sorted(
-        (path for path in doomed if path.exists()), key=lambda path: path.suffix == ".xml"
+        dict.fromkeys(filter(Path.exists, doomed)), key=lambda path: path.suffix == ".xml"
     )
-    _refuse_used(runner, spec, vm, [*homes, *doomed])
-    loss = Disruption.DATA_LOSS
-    return Plan(
-        tuple(
-            Change(
-                Action.DELETE,
-                f"file:{path}",
-                values.rounded_size(path.lstat().st_size),
-                None,
-                loss,
-                (vm,),
-            )
-            for path in doomed
-        ),
-        notes=tuple(
-            f"{path} is outside the VM's directory and is kept"
-            for path in disks
-            if path.exists() and path not in doomed
-        ),
-    )
+    loss, changes = Disruption.DATA_LOSS, []
+    for path in doomed:
+        size = values.rounded_size(path.lstat().st_size)
+        changes.append(Change(Action.DELETE, f"file:{path}", size, None, loss, (vm,)))
+    kept = [path for path in disks if path.exists() and path not in doomed and not named]
+    notes = [f"{path} is outside the VM's directory and is kept" for path in kept]
+    for folder in (it for it in others if str(_xml(it)) in named):
+        if rest := sorted(path.name for path in folder.iterdir() if path not in doomed):
+            notes.append(f"{folder} is kept, since it has other files: {some(rest, _MOST)}")
+        elif not doomed:
+            changes.append(Change(Action.DELETE, f"folder:{folder}", "empty", None))
+    return Plan(tuple(changes), notes=tuple(notes))
+
+
+def _homes(spec: ClusterSpec, vm: str) -> list[Path]:
+    return [folder for folder in _vm_folders(spec) if folder.name == vm]
+
+
+def _own_folders(spec: ClusterSpec, vm: str) -> list[Path]:
+    """Return the folders that have the name ``vm``, on each mounted filesystem."""
+    mounts = (Path(it.mount) for it in spec.storage.filesystems if host.type_at(it.mount))
+    paths = (mount / vm for mount in mounts if values.is_file_name(vm))
+    return [path for path in paths if path.is_dir() and not path.is_symlink()]
+
+
+def _unfinished(folder: Path, named: Sequence[str]) -> list[Path]:
+    """Return the files in ``folder`` that are ``named``, kvmha's records, and drafts of both."""
+    names = {path.name for path in map(Path, named) if path.parent == folder}
+    if _xml(folder).name in names:
+        names.update(_BEFORE_XML)
+    draft = re.compile(rf"\.({'|'.join(map(re.escape, names))})\.(.+\.partial|[0-9a-f]{{8}})")
+    paths = sorted(path for path in folder.iterdir() if names and not path.is_dir())
+    return [path for path in paths if path.name in names or draft.fullmatch(path.name)]
+
+
+def _paths(todo: Plan) -> list[Path]:
+    return [Path(change.address.partition(":")[2]) for change in todo.changes]
 
 
 def apply(spec: ClusterSpec, vm: str, todo: Plan) -> None:
     """Delete the files in the plan ``todo``. The XML goes last, so a rerun finds what is left."""
+    homes = _homes(spec, vm)
     for item in spec.storage.filesystems:
         files.remove(Path(item.mount, f".{vm}.lock"))
-    for change in todo.changes:
-        files.remove(change.address.removeprefix("file:"))
-    for item in spec.storage.filesystems:
-        folder = Path(item.mount, vm)
-        if folder.is_dir() and all(path.is_dir() for path in folder.rglob("*")):
+    for path in (path for path in _paths(todo) if not path.is_dir()):
+        files.remove(path)
+    for folder in _own_folders(spec, vm):
+        if all(path.is_dir() and folder in homes for path in folder.rglob("*")):
             files.remove_folder(folder)
+
+
+def refuse_others(runner: Runner, spec: ClusterSpec, vm: str, todo: Plan) -> None:
+    """Raise Refused if anything but ``vm`` and its resources uses a file in the plan ``todo``."""
+    own = (vm, vm_resource(vm), f"up-{vm}")
+    _refuse_used(runner, spec, vm, [*_homes(spec, vm), *_paths(todo)], own)
 
 
 def refuse_shared(spec: ClusterSpec, vm: str, path: str) -> None:
@@ -101,11 +145,13 @@ def refuse_shared(spec: ClusterSpec, vm: str, path: str) -> None:
             raise Refused(f"cannot move {path}: {home.name} uses it too", hint=hint)
 
 
-def _refuse_used(runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path]) -> None:
+def _refuse_used(
+    runner: Runner, spec: ClusterSpec, vm: str, doomed: list[Path], ignored: Collection[str] = ()
+) -> None:
     real = {path.resolve() for path in doomed}
     for user, name in _uses(runner, spec, vm):
         path = Path(name).resolve()
-        if name.startswith("/") and real & {path, *path.parents}:
+        if user not in ignored and name.startswith("/") and real & {path, *path.parents}:
             hint = (
                 f"to remove {vm} from the cluster, add {{name: {vm}, state: absent}} to vms and "
                 "deploy"
