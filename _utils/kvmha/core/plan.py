@@ -5,7 +5,9 @@ from __future__ import annotations
 import hashlib
 import json
 import shlex
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import asdict, field, replace
 from typing import Any
 
@@ -108,7 +110,7 @@ class Plan:
         if above:
             others = len(self.changes) - len(above)
             rest = [f"and {counted(others, 'other change')}"] if others else []
-            lines = [*(change.text() for change in above), *rest, *self.consequences()]
+            lines = [*Plan(tuple(above)).lines(), *rest, *self.consequences()]
             details = "\n".join(f"  {line}" for line in lines)
             raise Refused(
                 f"refused, because this needs permission:\n{details}",
@@ -146,9 +148,14 @@ class Plan:
             act()
         return self
 
+    def lines(self) -> list[str]:
+        """Return a line for each change; within ``summarized_by``, their summary."""
+        summarize = _SUMMARIZE.get(None)
+        return summarize(self) if summarize else [change.text() for change in self.changes]
+
     def text(self) -> str:
         """Format the plan for display: changes, then consequences, then notes."""
-        lines = [change.text() for change in self.changes]
+        lines = self.lines()
         lines += [f"=> {line}" for line in self.consequences()]
         lines += [f"# {note}" for note in (*self.notes, *self.advice) if note not in self.impact]
         return "\n".join(lines)
@@ -211,6 +218,19 @@ class Plan:
             tuple(name for plan in listed for name in plan.pending),
             tuple(line for plan in listed for line in plan.advice),
         )
+
+
+_SUMMARIZE: ContextVar[Callable[[Plan], list[str]]] = ContextVar("summarize")
+
+
+@contextmanager
+def summarized_by(summarize: Callable[[Plan], list[str]]) -> Iterator[None]:
+    """Let ``summarize`` word the changes in each preview, question and refusal of the block."""
+    before = _SUMMARIZE.set(summarize)
+    try:
+        yield
+    finally:
+        _SUMMARIZE.reset(before)
 
 
 def at_next_start(vm: str, *, is_written: bool = False) -> str:

@@ -65,7 +65,7 @@ def job(
     if "changes" not in answer or not is_for_people(opts, function):
         return status | answer
     title = {True: "plan", False: "done", None: function}[options.get("test")]
-    return status | {title: Plan.from_dict(answer).text()}
+    return status | {title: answer.get("outline") or Plan.from_dict(answer).text()}
 
 
 def view(

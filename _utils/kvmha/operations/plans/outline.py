@@ -34,9 +34,17 @@ _HOST_LISTS = ("hosts", "master:members", "firewalld", *_SSH)
 _BASES = ("-dlm", "-lvmlockd", "-clvmd", "-storage-watch")
 
 
-def lines(changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]) -> list[str]:
-    """Return the summary lines for ``changes``, in order; ``starts`` maps new VMs to hosts."""
-    things = _Summarizer(changes, nodes, starts)
+def lines(
+    changes: Sequence[Line],
+    nodes: Collection[str],
+    starts: Mapping[str, str],
+    deleted: Collection[str] = (),
+) -> list[str]:
+    """Return the summary lines for ``changes``, in order.
+
+    ``starts`` maps new VMs to hosts. The VMs that are ``deleted`` lose their disks, too.
+    """
+    things = _Summarizer(changes, nodes, starts, deleted)
     impacts: dict[str, Disruption] = {}
     for line in changes:
         title = things.title(line)
@@ -61,9 +69,13 @@ class _Summarizer:
     """Maps each change of a plan to its summary line; related changes share one line."""
 
     def __init__(
-        self, changes: Sequence[Line], nodes: Collection[str], starts: Mapping[str, str]
+        self,
+        changes: Sequence[Line],
+        nodes: Collection[str],
+        starts: Mapping[str, str],
+        deleted: Collection[str],
     ) -> None:
-        self._nodes, self._starts = nodes, starts
+        self._nodes, self._starts, self._deleted = nodes, starts, deleted
         self.upkeep: set[str] = set()  # the lines so far that are about kvmha's own files
         self._schedules = [line.change for line in changes if line.change.at.kind == BACKUPS]
         self._files = [line for line in changes if line.change.at.kind == "file"]
@@ -174,7 +186,7 @@ class _Summarizer:
         for resource in _resources(change, change.old, ("rsc", "then", "first", "with-rsc")):
             if self._has(PRIMITIVE, resource, Action.DELETE):
                 kind, name = _kind(resource)
-                rest = "; its disks stay" if kind == "VM" else ""
+                rest = "; its disks stay" if kind == "VM" and name not in self._deleted else ""
                 yield name, f"{kind} {name}: removed from the cluster{rest}"
 
     def _addition(self, line: Line) -> str:
