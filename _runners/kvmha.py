@@ -64,7 +64,7 @@ def deploy(
         salt-run kvmha.deploy name=web1
     """
     if name is not None:
-        return _of_vms("deploy", name, pillar, minion, allow=allow, test=test)
+        return _of_vms("deploy", name, pillar, minion, details, allow=allow, test=test)
     from kvmha.operations.plans import report as plans_report
 
     began = time.monotonic()
@@ -131,20 +131,22 @@ def plan(
         salt-run kvmha.plan name=tag:prod
     """
     if name is not None:
-        return _of_vms("plan", name, pillar, minion, allow=allow, test=True)
+        return _of_vms("plan", name, pillar, minion, details, allow=allow, test=True)
     return _plan("plan", pillar, minion, allow, details)
 
 
 def _of_vms(
-    function: str, name: str | list[str], pillar: Any, minion: str, **options: Any
+    function: str, name: str | list[str], pillar: Any, minion: str, details: bool, **options: Any
 ) -> dict[str, Any]:
-    from kvmha.operations.deployment.single_vms.on_master import apply
+    from kvmha.operations.deployment.vm_entries.saved import apply
+    from kvmha.operations.plans.outline_vms import summarized
 
     if pillar:
         error = KvmhaError("pillar= does not apply to single VMs", hint="remove pillar=, or name=")
         return exit_status(__context__, False) | {"problems": [str(error)]}
     options |= {"applies_pillar": True, "vms": names_in(name)}
-    return job(__opts__, __context__, function, apply, minion, **options)
+    work = summarized(apply, details=details)
+    return job(__opts__, __context__, function, work, minion, **options)
 
 
 def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) -> dict[str, Any]:

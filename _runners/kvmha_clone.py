@@ -25,8 +25,8 @@ def clone_vm(  # noqa: PLR0917 - Salt fills arguments by their names
 ) -> dict[str, Any]:
     """Copy a VM, or one of its snapshots, to a new VM with its own UUID and MAC addresses.
 
-    A running VM keeps running. Without ``start``, add the result's ``entry`` to the pillar, and
-    deploy to start the clone. ``kvmha.tasks`` shows the progress.
+    A running VM keeps running. The clone's pillar ``entry`` is returned, and saved for
+    ``kvmha.start_vm``. ``kvmha.tasks`` shows the progress.
 
     :param str name: Name of the VM to copy.
     :param str to: Name of the new VM.
@@ -51,7 +51,9 @@ def clone_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     work: Callable[..., dict[str, Any]] = vm_clone.apply
     options: dict[str, Any] = {"request": request, "test": test}
     if start:
-        from kvmha.operations.deployment.vm_entries.on_master import start_copy
+        from kvmha.operations.deployment.vm_entries.saved import start_copy
+        from kvmha.operations.plans.outline_vms import summarized
 
-        work, options = start_copy, options | {"vm": to, "copy": work, "applies_pillar": True}
+        options |= {"vm": to, "copy": work, "applies_pillar": True}
+        work = summarized(start_copy)
     return job(__opts__, __context__, "clone_vm", work, minion, **options)

@@ -22,9 +22,10 @@ def import_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     test: bool = False,
     minion: str = "",
 ) -> dict[str, Any]:
-    """Copy the disks of an OVA, OVF or VMX to a new VM directory, and print the pillar entry.
+    """Copy the disks of an OVA, OVF or VMX to a new VM directory, and save its pillar entry.
 
-    Starts no VM and overwrites nothing. Repeat the command to continue an interrupted run.
+    Overwrites nothing, and starts no VM: ``kvmha.start_vm`` does that. Repeat the command to
+    continue an interrupted run.
 
     :param str source: The file on the nodes: on a cluster filesystem, or below
         ``vm_backups.directory``.

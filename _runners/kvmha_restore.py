@@ -27,8 +27,8 @@ def restore_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     """Restore the disks, UEFI variables and TPM of a VM from a backup, or clone the VM.
 
     A running VM is shut down, and started again. A restore in place deletes its snapshots. For a
-    VM that is not in the pillar, the result has its pillar ``entry``. ``kvmha.tasks`` shows its
-    progress and outcome.
+    VM that is not in the pillar, its ``entry`` is returned, and saved for ``kvmha.start_vm``.
+    ``kvmha.tasks`` shows the progress and the outcome.
 
     :param str name: Name of the VM whose backup is restored.
     :param str backup: Name of the backup. Default: the newest, if all are of one VM.

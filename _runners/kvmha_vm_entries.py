@@ -5,6 +5,7 @@ master's configuration. Its external pillar adds them to the pillar key ``vms``.
 """
 
 import json
+from collections.abc import Callable
 from typing import Any
 
 from kvmha.core.secrets import without_secrets
@@ -34,6 +35,7 @@ def create_vm(
     test: bool = False,
     minion: str = "",
     allow: str | dict[str, Any] = "",
+    details: bool = False,
 ) -> dict[str, Any]:
     """Create a VM, and wait until it runs. ``vm_defaults`` supplies the settings left out.
 
@@ -52,6 +54,7 @@ def create_vm(
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param allow: Permitted disruption, as in ``kvmha.deploy``.
+    :param bool details: List each change on a line of its own. Default: False.
 
     CLI Example:
 
@@ -59,20 +62,10 @@ def create_vm(
 
         salt-run kvmha.create_vm web2 image=leap.qcow2 memory=4GiB disk=40GiB bridge=br0
     """
-    from kvmha.operations.deployment.vm_entries import on_master
-    from kvmha.operations.deployment.vm_entries.desired import Options
-
-    words = _words("create_vm", name, image=image, memory=memory, vcpus=vcpus, disk=disk)
-    words += _words(bridge=bridge, ssh_key=ssh_key, tags=tags, settings=settings, minion=minion)
-    listed = None if tags is None else names_in(tags)
-    options = Options(
-        memory, vcpus, _items(disk), _items(bridge), listed, image, ssh_key, settings or {}
-    )
-    command = on_master.Command(name, words, allow, save_only)
-    given: dict[str, Any] = {"command": command, "options": options, "test": test}
-    return job(
-        __opts__, __context__, "create_vm", on_master.create, minion, applies_pillar=True, **given
-    )
+    given: dict[str, Any] = {"image": image, "memory": memory, "vcpus": vcpus, "disk": disk}
+    given |= {"bridge": bridge, "ssh_key": ssh_key, "tags": tags, "settings": settings}
+    modes = {"save_only": save_only, "test": test, "details": details}
+    return _job("create_vm", name, given, minion, allow, **modes)
 
 
 @typed
@@ -89,10 +82,12 @@ def set_vm(
     test: bool = False,
     minion: str = "",
     allow: str | dict[str, Any] = "",
+    details: bool = False,
 ) -> dict[str, Any]:
     """Change a VM, live where that is possible. Other changes wait for its next start.
 
     For a VM in a pillar file that people wrote, it prints the lines to change, and exits with 1.
+    A new clone, or another VM with a saved entry, is added to the pillar.
 
     :param str name: Name of the VM.
     :param memory: Memory size, such as ``4GiB``.
@@ -108,6 +103,7 @@ def set_vm(
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param allow: Permitted disruption, as in ``kvmha.deploy``.
+    :param bool details: List each change on a line of its own. Default: False.
 
     CLI Example:
 
@@ -116,18 +112,9 @@ def set_vm(
         salt-run kvmha.set_vm web2 memory=8GiB disk=40GiB,100GiB
         salt-run kvmha.set_vm web2 settings='{prefer: [ha-host2]}'
     """
-    from kvmha.operations.deployment.vm_entries import on_master
-    from kvmha.operations.deployment.vm_entries.desired import Options
-
-    words = _words("set_vm", name, memory=memory, vcpus=vcpus, disk=disk, bridge=bridge)
-    words += _words(tags=tags, settings=settings, minion=minion)
-    listed = None if tags is None else names_in(tags)
-    options = Options(memory, vcpus, _items(disk), _items(bridge), listed, settings=settings or {})
-    command = on_master.Command(name, words, allow, save_only)
-    given: dict[str, Any] = {"command": command, "options": options, "test": test}
-    return job(
-        __opts__, __context__, "set_vm", on_master.change, minion, applies_pillar=True, **given
-    )
+    given = {"memory": memory, "vcpus": vcpus, "disk": disk, "bridge": bridge, "tags": tags}
+    modes = {"save_only": save_only, "test": test, "details": details}
+    return _job("set_vm", name, given | {"settings": settings}, minion, allow, **modes)
 
 
 @typed
@@ -137,6 +124,8 @@ def delete_vm(
     test: bool = False,
     minion: str = "",
     allow: str | dict[str, Any] = "",
+    *,
+    details: bool = False,
 ) -> dict[str, Any]:
     """Shut a VM down, and delete it with its disk files and snapshots. Its backups are kept.
 
@@ -147,6 +136,7 @@ def delete_vm(
     :param bool test: Only show the plan. Default: False.
     :param str minion: A node whose pillar is used; needed with several clusters.
     :param allow: Must permit ``data_loss`` for the VM.
+    :param bool details: List each change on a line of its own. Default: False.
 
     CLI Example:
 
@@ -154,13 +144,37 @@ def delete_vm(
 
         salt-run kvmha.delete_vm web2 confirm=web2 allow='{data_loss: [web2]}'
     """
-    from kvmha.operations.deployment.vm_entries import on_master
+    return _job("delete_vm", name, {}, minion, allow, confirm=confirm, test=test, details=details)
 
-    command = on_master.Command(name, _words("delete_vm", name, minion=minion), allow)
-    given: dict[str, Any] = {"command": command, "confirm": confirm, "test": test}
-    return job(
-        __opts__, __context__, "delete_vm", on_master.delete, minion, applies_pillar=True, **given
-    )
+
+def _job(
+    function: str, name: str, given: dict[str, Any], minion: str, allow: Any, **modes: Any
+) -> dict[str, Any]:
+    """Run the job of ``function``; ``given`` has the arguments that describe the VM."""
+    from kvmha.operations.deployment.vm_entries import on_master
+    from kvmha.operations.deployment.vm_entries.desired import Options
+    from kvmha.operations.plans.outline_vms import summarized
+
+    works: dict[str, Callable[..., dict[str, Any]]] = {
+        "create_vm": on_master.create,
+        "set_vm": on_master.change,
+        "delete_vm": on_master.delete,
+    }
+    work = summarized(works[function], details=modes.pop("details"))
+    words = _words(function, name, **given, minion=minion)
+    modes["command"] = on_master.Command(name, words, allow, modes.pop("save_only", False))
+    if given:
+        modes["options"] = Options(
+            memory=given["memory"],
+            vcpus=given["vcpus"],
+            disks=_items(given["disk"]),
+            bridges=_items(given["bridge"]),
+            tags=None if given["tags"] is None else names_in(given["tags"]),
+            image=given.get("image", ""),
+            ssh_keys=given.get("ssh_key", ""),
+            settings=given["settings"] or {},
+        )
+    return job(__opts__, __context__, function, work, minion, applies_pillar=True, **modes)
 
 
 def _items(given: str | list[str]) -> tuple[str, ...]:

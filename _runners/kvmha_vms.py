@@ -45,6 +45,8 @@ def start_vm(
 ) -> dict[str, Any]:
     """Start VMs that are stopped, failed or paused, and wait until they run.
 
+    A new clone, or another VM with a saved entry, is first added to the pillar and deployed.
+
     :param name: VMs: ``web1,web2``, ``web*``, ``tag:T``, ``tier:T`` or ``host:H``.
     :param str confirm: Needed only if other VMs must make room: their names.
     :param bool test: Only show the plan. Default: False.
@@ -57,11 +59,11 @@ def start_vm(
 
         salt-run kvmha.start_vm web1
     """
-    from kvmha.operations.vm.power import on_master as vm_power
+    from kvmha.operations.deployment.vm_entries.starting import start
 
     return _job(
         "start_vm",
-        vm_power.start,
+        start,
         minion,
         vms=names_in(name),
         confirm=confirm,

@@ -22,7 +22,7 @@ def answer(story: Story, command: str) -> dict[str, Any]:
 
 def test_a_clone_of_a_running_vm_boots_beside_it(story: Story) -> None:
     before = starts(story, SOURCE)
-    assert "for the pillar" in run(story, f"clone_vm {SOURCE} {CLONE}")
+    assert f"kvmha.start_vm {CLONE}" in run(story, f"clone_vm {SOURCE} {CLONE}")
     again = answer(story, f"clone_vm {SOURCE} {CLONE}")
     assert not again["changes"]
     with edited(story) as pillar:

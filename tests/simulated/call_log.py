@@ -12,7 +12,7 @@ _CHANGING = re.compile(
     r"|filesystem\.write_test_files"
 )
 _NOT_SHOWN = ("spec", "expect", "confirm", "sealed", "pillar", "item", "mark", "__kwarg__")
-_NOT_SHOWN += ("approved",)
+_NOT_SHOWN += ("approved", "named")
 
 
 def is_changing(function: str) -> bool:

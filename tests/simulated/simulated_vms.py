@@ -104,7 +104,7 @@ class NodeWithVms(Node):
 
     # The files of former VMs
 
-    def vm_deletion__plan_deletion(self, vm: str) -> Plan:
+    def vm_deletion__plan_deletion(self, vm: str, **_: Any) -> Plan:
         paths = [path for path in self.cluster.files if f"/{vm}/" in path and self.has_storage]
         loss = Disruption.DATA_LOSS
         changes = (
@@ -112,7 +112,10 @@ class NodeWithVms(Node):
         )
         return Plan(tuple(changes))
 
-    def vm_deletion__delete_files(self, vm: str, expect: str) -> Plan:
+    def vm_deletion__list_files(self, vm: str, **_: Any) -> Plan:
+        return self.vm_deletion__plan_deletion(vm)
+
+    def vm_deletion__delete_files(self, vm: str, expect: str, **_: Any) -> Plan:
         todo = self.vm_deletion__plan_deletion(vm)
         todo.refuse_stale(expect)
         for change in todo.changes:

@@ -1,20 +1,9 @@
-"""What ``kvmha.clone_vm`` prints, and how a killed clone is given up."""
+"""A clone that starts at once, and how a killed clone is given up."""
 
 from __future__ import annotations
 
-import yaml
-
 from kvmha.stack.vms.files.tasks.record import CLONE, INTERRUPTED, TaskRecord
 from tests.simulated.simulated_clones import NodeWithClones
-
-
-def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
-    site = site_with()
-    for _ in range(2):
-        answer = site.type("clone_vm web1 copy1").answer
-        assert yaml.safe_load(answer["notes"][-2].partition("vms: ")[2]) == answer["entry"]
-    site.document = site.document | {"vms": [*site.document["vms"], answer["entry"]]}
-    assert not site.type("clone_vm web1 copy1").answer["notes"]
 
 
 def test_a_clone_starts_at_once_and_a_second_run_changes_nothing(site_with):

@@ -1,4 +1,4 @@
-"""What ``kvmha.import_vm`` prints can be pasted into the pillar."""
+"""The entry that ``kvmha.import_vm`` returns fits into the pillar."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ import yaml
 from kvmha.operations.vm.importing import format_ovf
 
 
-def test_each_run_prints_the_entry_until_the_pillar_has_it(site_with):
+def test_each_run_returns_the_entry_until_the_pillar_has_it(site_with):
     site = site_with()
     command = "import_vm /srv/vmstore/in/vm.ova networks='{VM Network: {bridge: br0, vlan: 7}}'"
     assert "entry" not in site.type(f"{command} test=True").answer
     for _ in range(2):
         answer = site.type(command).answer
-        (entry,) = yaml.safe_load(answer["notes"][-2])
+        entry = yaml.safe_load((site.folder / "saved-vms/Buro-1.yaml").read_text())
         assert entry == answer["entry"]
         assert entry["interfaces"] == [{"mac": "00:50:56:ab:02:c9", "bridge": "br0", "vlan": 7}]
     site.document = site.document | {"vms": [*site.document["vms"], entry]}

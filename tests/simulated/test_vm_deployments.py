@@ -219,6 +219,19 @@ def test_a_deletion_needs_the_permission_beside_the_confirmation(created):
     assert "app1" not in str([recorded(site), site.cluster.hosts["ha-host1"].timer_settings])
 
 
+def test_the_output_names_the_users_things_and_details_only_on_request(site):
+    for command in (
+        f"{CREATE} bridge=br0",
+        "set_vm app1 memory=64MiB settings='{prefer: [ha-host2]}'",
+        "delete_vm app1 test=True",
+    ):
+        assert "outline" not in succeeds(site, f"{command} test=True details=True")
+        text = succeeds(site, command)["outline"]
+        assert "VM app1" in text and "cib:" not in text and "/etc/kvmha" not in text
+    assert "VM app1: /srv/vmstore/app1/disk0.qcow2 deleted" in text and "stay" not in text
+    assert "cib:" not in refusal(site, "delete_vm app1 confirm=app1")
+
+
 def test_a_terminal_asks_before_an_interruption_only(created):
     site, questions = created.copy(), []
     with attendant.present(Attendant(lambda text: questions.append(text) or "y")):
@@ -226,6 +239,7 @@ def test_a_terminal_asks_before_an_interruption_only(created):
         assert not questions
         succeeds(site, "set_vm app1 settings='{stopped: true}'")
     assert len(questions) == 1 and not runs(site, "app1")
+    assert "cib:" not in questions[0]
 
 
 def test_a_backup_brings_the_files_back(created, tmp_path):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from pathlib import Path
@@ -14,9 +14,8 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
-from kvmha.jobs import draft as drafts
-from kvmha.jobs import lock, vm_files
-from kvmha.jobs.job import refuse
+from kvmha.jobs import lock, saved_entries, vm_files
+from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, command_line
 from kvmha.jobs.salt_adapter import commands
 from kvmha.jobs.salt_adapter.master import Master
@@ -90,6 +89,20 @@ class VmFile:
             raise Refused(f"the pillar does not have {self.vm} as it is in {self.path}", hint=hint)
         return entry
 
+    @cached_property
+    def saved_path(self) -> Path:
+        """Where a clone, an import, a restore or an adoption saves the VM's entry."""
+        return saved_entries.path_of(self.master, self.cluster, self.vm)
+
+    @cached_property
+    def saved(self) -> Entry | None:
+        """That entry, unless the pillar has one."""
+        entry = None if self.entry or self.listed else vm_files.read(self.saved_path)
+        if entry is not None and not (isinstance(entry, dict) and entry.get("name") == self.vm):
+            hint = "correct it, or delete it and repeat the command that saved it"
+            raise KvmhaError(f"{self.saved_path}: expected name: {self.vm}", hint=hint)
+        return entry
+
     @property
     def defaults(self) -> Entry:
         """The pillar key ``vm_defaults``."""
@@ -108,12 +121,12 @@ class VmFile:
         """The command that deploys only this VM."""
         return command_line("deploy", f"name={self.vm}", *minion_argument(self.master))
 
-    def draft(self, entry: Entry | None) -> Document:
-        """Return the pillar's document with ``entry`` for the VM; raise InvalidInput if invalid.
+    def draft(self, entry: Entry | None, document: Document | None = None) -> Document:
+        """Return ``document``, or the pillar's, with ``entry`` for the VM; Refused if invalid.
 
         The VMs of kvmha's files come last, by name, as the external pillar lists them.
         """
-        document = self.master.document(None)
+        document = document or self.master.document(None)
         own = {Path(name).stem for name in vm_files.texts(self.master, self.cluster)}
         items = [*(document.get("vms") or ())]
         listed = [it for it in items if not self.listed or it != self.listed]
@@ -134,9 +147,9 @@ class VmFile:
 
     def step(self, entry: Entry) -> JobStep:
         """Return the step that writes ``entry``."""
-        changes = tuple(desired.changes(self.vm, self.entry or {}, entry))
+        changes = tuple(desired.changes(self.vm, self.entry or self.saved or entry, entry))
         if not self.entry:
-            changes = (Change(Action.CREATE, f"master:{self.path}", None, f"VM {self.vm}"),)
+            changes += (Change(Action.CREATE, f"master:{self.path}", None, f"VM {self.vm}"),)
         return JobStep(Plan(changes), partial(self.write, entry))
 
     def write(self, entry: Entry) -> None:
@@ -152,9 +165,28 @@ class VmFile:
         renewed = Master.load(self.master.opts, self.master.source)
         return self.vm in entries(renewed.document(None))
 
+    def with_entry(self, job: Job, work: Work, writing: Sequence[JobStep]) -> Work:
+        """Return ``work`` after the steps ``writing``; raise Refused for an outdated saved entry.
+
+        That entry is removed last, so that a killed command is continued by the next.
+        """
+        _refuse_edited(self)
+        if self.saved and not job.hosts([self.vm]):
+            cluster = load(self.draft(self.saved))
+            if not deletion.has_files(job, cluster, self.vm):
+                hint = f"repeat the command that made it, or delete {self.saved_path}"
+                raise Refused(f"the files of {self.vm} no longer exist", hint=hint)
+        removing = [self.removal_of_saved()] if self.saved_path.exists() else []
+        closing = work.closing if work.steps else lambda: work.notes
+        return replace(work, steps=[*writing, *work.steps, *removing], closing=closing)
+
+    def removal_of_saved(self) -> JobStep:
+        """Return the step that removes the saved entry, which the VM's file replaces."""
+        return JobStep(Plan(), partial(files.remove, self.saved_path))
+
     def require(self) -> Entry:
-        """Return the VM's entry in the pillar; raise KvmhaError if it has none."""
-        if not (entry := self.entry or self.listed):
+        """Return the VM's entry in the pillar, or its saved one; raise KvmhaError without any."""
+        if not (entry := self.entry or self.listed or self.saved):
             names = list(entries(self.master.document(None)))
             raise KvmhaError(f"the pillar has no VM {self.vm!r}", hint=known(self.vm, names))
         return entry
@@ -175,6 +207,9 @@ def create(master: Master, command: Command, options: Options, *, test: bool) ->
     if (file.entry or file.listed) and file.entry != entry:
         hint = f"choose another name, or change it with salt-run kvmha.set_vm {command.vm}"
         raise Refused(f"the pillar already has a VM {command.vm}", hint=hint)
+    if file.saved:
+        hint = f"choose another name, or delete it: salt-run kvmha.delete_vm {command.vm} test=True"
+        raise Refused(f"{file.saved_path} has a VM {command.vm}", hint=hint)
     return _save(file, entry, command, is_new=not file.entry, test=test)
 
 
@@ -184,39 +219,16 @@ def change(master: Master, command: Command, options: Options, *, test: bool) ->
     file.begin(test=test)
     _refuse_remote(master, options)
     old = file.require()
-    if options == Options():
+    if options == Options() and not (command.save_only and file.saved_path.exists()):
         raise KvmhaError("no change was named", hint="add one, as in memory=4GiB")
     if old.get("state") == "absent":
         hint = f"finish that: salt-run kvmha.delete_vm {command.vm} test=True"
         raise Refused(f"{command.vm} is being deleted", hint=hint)
     entry = desired.changed(old, options, file.defaults)
-    if not file.entry and entry != old:
+    if file.listed and not file.entry and entry != old:
         file.draft(entry)
         raise file.not_ours(list(desired.lines(old, entry)), file.deploy_command)
     return _save(file, entry, command, is_new=False, test=test)
-
-
-def start_copy(
-    master: Master, vm: str, copy: Callable[..., dict[str, Any]], *, test: bool, **options: Any
-) -> dict[str, Any]:
-    """Run the job ``copy``, which returns the ``entry`` of the new ``vm``; save and deploy that."""
-    VmFile(master, vm).begin(test=True)
-    copied = copy(master, test=test, is_saved=True, **options)
-    done = Plan.from_dict(copied)
-    if test:
-        return copied | done.noted(f"{vm} is then added to the pillar, and deployed").to_dict()
-    # The copy may have taken hours.
-    renewed = drafts.choose(Master.load(master.opts, master.source), applies_pillar=True)
-    file = VmFile(renewed, vm)
-    file.begin(test=False)
-    entry = file.entry or file.listed or {**copied["entry"], "name": vm}
-    draft, writing = file.draft(entry), [] if file.listed else [file.step(entry)]
-    for step in writing:
-        step.act()
-    otherwise = f"{vm} is copied, and in the pillar; start it with {DEPLOY}"
-    order = Order((vm,), draft, ("deploy", f"name={vm}", *minion_argument(master)), otherwise)
-    started = Plan.from_dict(deploy(renewed, order, allow="", test=False))
-    return copied | Plan.joined([done, *(it.plan for it in writing), started]).to_dict()
 
 
 def _refuse_remote(master: Master, options: Options) -> None:
@@ -248,39 +260,42 @@ def _save(
 ) -> dict[str, Any]:
     """Write ``entry`` and deploy it; nothing is written unless the deployment can begin."""
     vm, master, draft = file.vm, file.master, file.draft(entry)
-    if exposed := _passwords(entry) - _passwords(file.listed or {}):
-        refuse(sorted(exposed))
+    refuse_passwords(file, entry)
     writing = [file.step(entry)] if entry != file.listed else []
     if command.save_only:
-        return _save_only(writing, test=test)
+        return _save_only(writing, file, test=test)
     left = (
         f"{vm} stays in {file.path}: repeat the command, correct it with salt-run kvmha.set_vm, "
         "or remove it with salt-run kvmha.delete_vm"
     )
 
     def extend(deployment: Deployment, work: Work) -> Work:
-        _refuse_edited(file)
         if is_new and deployment.reused:
             hint = (
                 f"choose another name, or delete them: salt-run kvmha.delete_disks {vm} test=True"
             )
             raise Refused(f"the disks of a former VM {vm} still exist", hint=hint)
-        steps = (
+        steps = [
             replace(step, if_failed=left if file.entry or writing else "") for step in work.steps
-        )
-        return replace(work, steps=[*writing, *steps])
+        ]
+        return file.with_entry(deployment.job, replace(work, steps=steps), writing)
 
     order = Order((vm,), draft, command.words, _SAVE_FIRST, extend)
     return deploy(master, order, allow=command.allow, test=test)
 
 
-def _save_only(writing: Sequence[JobStep], *, test: bool) -> dict[str, Any]:
+def _save_only(writing: Sequence[JobStep], file: VmFile, *, test: bool) -> dict[str, Any]:
     """No node is needed, so this also works before the first deployment."""
-    for step in () if test else writing:
+    for step in () if test else (*writing, file.removal_of_saved()):
         commands.acts()
         step.act()
     note = "to proceed, leave out test=True" if test and writing else f"next: {DEPLOY}"
     return Plan.joined(step.plan for step in writing).noted(note).to_dict()
+
+
+def refuse_passwords(file: VmFile, entry: Entry) -> None:
+    """Raise Refused if ``entry`` would add a password to ``file``."""
+    refuse(sorted(_passwords(entry) - _passwords(file.listed or {})))
 
 
 def _passwords(entry: Entry) -> set[str]:
@@ -299,40 +314,32 @@ def delete(master: Master, command: Command, *, confirm: str, test: bool) -> dic
     """Remove a VM from the cluster and the pillar, with its disks; see ``kvmha.delete_vm``."""
     vm, file = command.vm, VmFile(master, command.vm)
     file.begin(test=test)
-    if not (file.entry or file.listed) and vm in deletion.deleted(master, file.cluster):
+    is_known = file.entry or file.listed or file.saved
+    if not is_known and vm in deletion.deleted(master, file.cluster):
         return Plan(notes=(f"{vm} is already deleted",)).to_dict()
     entry, allow = file.require(), f"allow={{data_loss: [{vm}]}}"
-    if not file.entry:
+    if not (file.entry or file.saved):
         deploying = f"{file.deploy_command} allow=resource_restart"
         then = f"{deploying}, and {command_line('delete_disks', vm, 'test=True')}"
         raise file.not_ours(["state: absent"], then)
-    (spec,) = (it for it in (*file.cluster.vms, *file.cluster.former_vms) if it.name == vm)
-    folder = file.cluster.folder_of(spec)
-    outside = (it.place for it in spec.disks if it.is_block or it.file.startswith("/"))
-    kept = [f"{place} is kept" for place in outside if not place.startswith(f"{folder}/")]
+    cluster = load(file.draft(entry)) if file.saved else file.cluster
+    kept = [f"{place} is kept" for place in deletion.disks_elsewhere(cluster, vm)]
 
     def extend(deployment: Deployment, work: Work) -> Work:
         _refuse_edited(file)
-        loss = Change(
-            Action.DELETE,
-            f"folder:{folder}",
-            "all disks and snapshots",
-            None,
-            Disruption.DATA_LOSS,
-            (vm,),
-        )
-        removal = Change(Action.DELETE, f"master:{file.path}", f"VM {vm}", None)
+        deleting = deletion.last_step(deployment.job, cluster, vm)
+        path = file.saved_path if file.saved else file.path
+        # This needs the permission even if there is no file yet: the VM may make one.
+        loss = Disruption.DATA_LOSS
+        removal = Change(Action.DELETE, f"master:{path}", f"VM {vm}", None, loss, (vm,))
         steps = [
             # From here on, no deployment creates the VM again.
             JobStep(
                 Plan(), partial(vm_files.write, master, file.path, {**entry, "state": "absent"})
             ),
             *work.steps,
-            JobStep(
-                Plan((loss,)),
-                partial(deletion.delete_now, deployment.job, vm),
-                "deleting the disks",
-            ),
+            deleting,
+            file.removal_of_saved(),
             JobStep(Plan((removal,)), partial(files.remove, file.path)),
         ]
         return Work(
@@ -346,6 +353,8 @@ def delete(master: Master, command: Command, *, confirm: str, test: bool) -> dic
         )
 
     otherwise = f"set state: absent in {file.path}, run {DEPLOY}, and repeat this command"
+    if file.saved:
+        otherwise = f"run {DEPLOY}, and repeat this command"
     order = Order((vm,), file.draft(None), command.words, otherwise, extend)
     permitted: Mapping[str, Any] = {"data_loss": [vm]}  # every preview would be refused
     given = permitted if test else command.allow

@@ -10,8 +10,9 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
+from kvmha.jobs import saved_entries
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import JobStep, Work, run
+from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems.cluster import end_maintenance_command
@@ -46,8 +47,9 @@ def apply(
 
 def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     case = case_of(job, vm, node, live=live, filesystem=filesystem)
+    closing = [*case.todo.notes, *_next_steps(job, case)]
     if not case.todo:
-        return Work(notes=case.todo.notes)
+        return saved_entries.saving(job, Work(notes=closing), vm, case.snippet)
 
     def _perform() -> Plan:
         steps = desired.steps_of(case.todo)
@@ -59,15 +61,28 @@ def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     how = "while it keeps running" if live else "which shuts it down if it runs, and starts it"
     options = ["live=True"] if live else []
     options += [f"filesystem={filesystem}"] if filesystem else []
-    return Work(
+    work = Work(
         [JobStep(Plan(case.todo.changes), _perform, f"{vm}: adopting it on {case.host}")],
         confirm=vm,
         effect=f"hands {vm} over to the cluster, {how}",
         command=("adopt_vm", vm, f"from={case.host}", *options),
         backup=partial(around_change, reason=f"before adopting {vm}"),
-        notes=case.todo.notes,
-        closing=lambda: case.todo.notes,
+        notes=closing,
+        closing=lambda: closing,
     )
+    return saved_entries.saving(job, work, vm, case.snippet)
+
+
+def _next_steps(job: Job, case: desired.Case) -> list[str]:
+    vm, source = case.vm.name, job.master.source
+    if any(it.name == vm for it in job.cluster.vms):
+        return [f"then run {DEPLOY}"] if case.todo else []
+    if not saved_entries.is_kept(job.cluster, vm):
+        return [f"with that entry in the pillar, run {DEPLOY}"]
+    command = command_line(
+        "set_vm", vm, "save_only=True", *([f"minion={source}"] if source else [])
+    )
+    return [f"kvmha saves that entry; to add it to the pillar: {command}", f"then run {DEPLOY}"]
 
 
 def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "") -> desired.Case:

@@ -11,7 +11,6 @@ from typing import Any
 
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
 from kvmha.core.immutable import immutable
-from kvmha.core.plan import DEPLOY
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.schema.written import yaml_line
 from kvmha.model.storage import Filesystem, Storage
@@ -106,7 +105,7 @@ def judge(
     if reasons:
         return Refusal(reasons, entry)
     if not (is_adopted and is_known):
-        notes += [entry, f"with that entry in the pillar, run {DEPLOY}"]
+        notes.append(entry)
     todo = desired.plan(bigger, vm, it.host, here, notes, live=live)
     return Case(vm, it.host, live, todo, item)
 

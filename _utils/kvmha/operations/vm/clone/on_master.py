@@ -7,7 +7,8 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import Refused
-from kvmha.core.plan import DEPLOY, Action, Change, Plan
+from kvmha.core.plan import Action, Change, Plan
+from kvmha.jobs import saved_entries
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
@@ -16,7 +17,6 @@ from kvmha.operations.vm.clone import on_node
 from kvmha.operations.vm.clone.on_node import Request
 from kvmha.operations.vm.restore.on_master import node_with_storage
 from kvmha.stack.node_calls import vm_named
-from kvmha.stack.vm_backup.desired_domain import entry_note
 from kvmha.stack.vm_backup.store.source import require_name
 
 
@@ -49,9 +49,7 @@ def _plan(job: Job, request: Request, entry: dict[str, Any], *, is_saved: bool) 
     entry |= printable.data(seen.entry, printable.line)
 
     def closing() -> list[str]:
-        if is_saved or any(vm.name == request.to for vm in job.cluster.vms):
-            return []
-        return [entry_note(entry), f"add that entry, then start {request.to} with: {DEPLOY}"]
+        return [] if is_saved else saved_entries.next_steps(job, request.to, entry)
 
     def _perform() -> Plan:
         done = job.task(node, on_node.clone, request)
@@ -60,8 +58,10 @@ def _plan(job: Job, request: Request, entry: dict[str, Any], *, is_saved: bool) 
         return done.plan
 
     if not seen.plan:
-        return Work(notes=[*seen.plan.notes, *closing()])
+        finished = Work(notes=[*seen.plan.notes, *closing()])
+        return saved_entries.saving(job, finished, request.to, entry)
     if hosts := job.snapshot.hosts(request.to):
         text = f"a VM {request.to} runs on {hosts[0]} already"
         raise Refused(text, hint="choose another name with to=NAME")
-    return Work([JobStep(seen.plan, _perform, f"{request.vm}: cloning on {node}")], closing=closing)
+    work = Work([JobStep(seen.plan, _perform, f"{request.vm}: cloning on {node}")], closing=closing)
+    return saved_entries.saving(job, work, request.to, entry)

@@ -9,10 +9,10 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
+from kvmha.jobs import saved_entries
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.model.schema.written import yaml_line
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.importing import desired, on_node
 from kvmha.operations.vm.importing.desired import Drivers, Networks, Request, Survey
@@ -63,9 +63,8 @@ def _plan(
         return own if "interfaces" in own else own | inherited
 
     def closing() -> Iterator[str]:
-        yield f"{survey.name} is in {survey.folder}; add this to vms in the pillar:"
-        yield printable.line(f"  - {yaml_line(entry)}")
-        yield "keep the original VM off, and start this one with: salt-run kvmha.deploy"
+        yield f"{survey.name} is in {survey.folder}; keep the original VM off"
+        yield from map(printable.line, saved_entries.next_steps(job, survey.name, entry))
 
     def _perform() -> None:
         done = job.task(node, on_node.convert, request, survey.stamp)
@@ -76,7 +75,7 @@ def _plan(
     if survey.imported:
         refuse(unmapped)
         entry.update(entry_with(survey.imported))
-        return Work(notes=[*faults, *closing()])
+        return saved_entries.saving(job, Work(notes=[*faults, *closing()]), survey.name, entry)
     hardware = [printable.line(line) for line in desired.hardware(survey)]
     obstacles = [
         *survey.obstacles,
@@ -88,11 +87,12 @@ def _plan(
         refuse([*(f"# {line}" for line in hardware), *map(printable.line, obstacles)])
     warnings = [] if request.uses_v2v else [desired.unchanged(survey.machine)]
     plan = desired.plan(survey, uses_v2v=request.uses_v2v)
-    return Work(
+    work = Work(
         [JobStep(plan, _perform, f"{survey.name}: importing on {node}")],
         notes=[*hardware, *warnings],
         closing=lambda: [*warnings, *closing()],
     )
+    return saved_entries.saving(job, work, survey.name, entry)
 
 
 def _conflicts(job: Job, survey: Survey, entry: dict[str, Any]) -> list[str]:

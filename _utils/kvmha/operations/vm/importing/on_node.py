@@ -79,7 +79,7 @@ def convert(here: NodeContext, request: Request, stamp: str) -> Survey:
             finally:
                 if not any(_draft(folder).glob(f"{_COPIES}/*.qcow2")):  # nothing to continue from
                     files.remove_folder(_draft(folder))
-        task.conclude("repeat kvmha.import_vm to print the pillar entry")
+        task.conclude("repeat kvmha.import_vm for its pillar entry")
         return seen
 
 

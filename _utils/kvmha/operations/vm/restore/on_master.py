@@ -9,7 +9,8 @@ from typing import Any
 from kvmha.core import printable
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.names import vm_resource
-from kvmha.core.plan import DEPLOY, Action, Plan
+from kvmha.core.plan import Action, Plan
+from kvmha.jobs import saved_entries
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
@@ -17,7 +18,6 @@ from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.restore import on_node
 from kvmha.operations.vm.restore.survey import Request
 from kvmha.stack.resources import lvm
-from kvmha.stack.vm_backup.desired_domain import entry_note
 from kvmha.stack.vm_backup.store.source import require_name
 
 
@@ -55,10 +55,9 @@ def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     seen = job.ask(node, on_node.preview, request)
     todo, request = seen.plan, replace(request, backup=printable.line(seen.backup))
     entry |= printable.data(seen.entry, printable.line)
-    adding = [entry_note(entry)] if entry else []
-    closing = [*adding, f"add that entry, then: {DEPLOY}"] if entry else []
+    closing = saved_entries.next_steps(job, name, entry)
     if not todo:
-        return Work(notes=[*todo.notes, *closing])
+        return saved_entries.saving(job, Work(notes=[*todo.notes, *closing]), name, entry)
 
     def _perform() -> Plan:
         for note in todo.notes:  # while it can still be cancelled
@@ -69,16 +68,16 @@ def _plan(job: Job, request: Request, entry: dict[str, Any]) -> Work:
     consent = f" confirm={name} allow='{{data_loss: [{name}]}}'" if todo.disruption else ""
     drops = any(change.action is Action.DELETE for change in todo.changes)
     lost = ", and deletes its snapshots" if drops else ""
-    return Work(
+    work = Work(
         [JobStep(todo, _perform)],
         confirm=name if todo.disruption else "",
         effect=f"replaces the data of {name} with backup {request.backup}{lost}",
         command=command,
-        notes=adding,
         proceed=f"to do it: {command_line(*command)}{consent}",
         closing=lambda: closing,
         is_task=True,
     )
+    return saved_entries.saving(job, work, name, entry)
 
 
 def node_with_storage(job: Job, name: str) -> str:

@@ -81,7 +81,8 @@ def is_adopted(cluster, vm: str) -> bool:
 
 
 def addresses(plan) -> list[str]:
-    return [change["address"].rpartition(":")[2] for change in plan["changes"]]
+    steps = (it["address"] for it in plan["changes"] if it["address"].startswith("adopt:"))
+    return [address.rpartition(":")[2] for address in steps]
 
 
 def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
@@ -93,7 +94,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
 
     preview = cluster.states(test=True)["kvmha_adopt.adopted"]("stays1", live=True)
     assert preview["result"] is None, preview["comment"]
-    assert len(preview["changes"]) == 5
+    assert len(preview["changes"]) == 6
     refused = cluster.states()["kvmha_adopt.adopted"]("stays1", live=True)
     assert refused["result"] is False
     assert "with confirm=stays1" in refused["comment"]

@@ -153,7 +153,7 @@ def test_the_state_shows_the_steps_and_takes_them(master, nodes):
     vars(module).update(__opts__=master.opts | {"test": True}, __pillar__=master.pillar)
     module.__context__ = {"kvmha_run": master.run}
     preview = module.adopted("old1", live=True)
-    assert preview["result"] is None and len(preview["changes"]) == 4
+    assert preview["result"] is None and len(preview["changes"]) == 5
     module.__opts__ = master.opts
     refused = module.adopted("old1", live=True)
     assert refused["result"] is False and "with confirm=old1" in refused["comment"]

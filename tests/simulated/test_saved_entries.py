@@ -1,0 +1,116 @@
+"""A clone, an import, a restore and an adoption save an entry, which a later command deploys."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+
+from tests.simulated.scenario_player import interruptions, run
+from tests.simulated.test_vm_deployments import CLUSTER, entry, recorded, refusal, runs, succeeds
+
+CLONE = "clone_vm web1 new1"
+MAKERS = {
+    "clone": (CLONE, "new1"),
+    "import": ("import_vm /srv/vmstore/in/vm.ova networks=br0 name=new1", "new1"),
+    "restore": ("restore_vm web1 to=new1", "new1"),
+    "adoption": ("adopt_vm old1 from=ha-host2 confirm=old1", "old1"),
+}
+
+
+@pytest.fixture(scope="module")
+def deployed(site_with):
+    site = site_with(CLUSTER)
+    site.program = "salt-run"
+    succeeds(site, "deploy")
+    return site
+
+
+@pytest.fixture(scope="module")
+def cloned(deployed):
+    site = deployed.copy()
+    succeeds(site, CLONE)
+    return site
+
+
+@pytest.fixture
+def site(cloned):
+    return cloned.copy()
+
+
+def saved(site):
+    return [path.stem for path in site.folder.glob("saved-vms/*")]
+
+
+@pytest.mark.parametrize("maker", MAKERS)
+def test_the_printed_command_puts_the_vm_into_the_pillar(deployed, maker):
+    site, (command, vm) = deployed.copy(), MAKERS[maker]
+    if maker == "adoption":
+        site.fault("foreign_vm", "ha-host2")
+    assert f"saved-vms/{vm}.yaml" in str(succeeds(site, f"{command} test=True"))
+    assert not saved(site)
+    succeeds(site, command)
+    (site.folder / f"saved-vms/{vm}.yaml").unlink()  # as after a kill during the copy
+    answer = succeeds(site, command)
+    assert saved(site) == [vm] and not succeeds(site, command).get("changes")
+    assert site.world().rendered()["kvmha"] == site.document
+    lines = answer.get("notes") or answer["text"].splitlines()
+    succeeds(site, next(it for it in lines if "salt-run" in it).partition("salt-run kvmha.")[2])
+    assert runs(site, vm) and entry(site, vm)["name"] == vm and not saved(site)
+    pillar = site.world().rendered()["kvmha"]
+    assert pillar["vms"][-1] == entry(site, vm)
+    assert recorded(site) == (site.document if maker == "adoption" else pillar)
+
+
+def test_a_copy_starts_by_no_other_deployment_and_spoils_no_status(site):
+    succeeds(site, "deploy")
+    assert not runs(site, "new1") and site.type("status").status == 0
+
+
+def test_an_entry_in_the_users_pillar_wins(site):
+    own = succeeds(site, CLONE)["entry"] | {"memory": "48MiB"}
+    site.document = site.document | {"vms": [*site.document["vms"], own]}
+    succeeds(site, "deploy name=new1")
+    assert runs(site, "new1") and recorded(site) == site.document
+    assert "kvmha does not edit" in refusal(site, "set_vm new1 vcpus=2")
+
+
+def test_a_killed_start_is_continued(site):
+    whole = run(site, "start_vm new1")
+    assert whole.status == 0 and runs(site, "new1")
+    assert not list(interruptions(whole))
+
+
+def test_a_copy_is_changed_before_its_first_start(site):
+    succeeds(site, "set_vm new1 memory=48MiB")
+    assert entry(site, "new1")["memory"] == "48MiB" and runs(site, "new1") and not saved(site)
+
+
+def test_the_hint_of_a_refused_start_leads_to_a_running_vm(site):
+    (site.folder / "deployed.json").unlink()
+    hint = "run salt-run kvmha.set_vm new1 save_only=True, then salt-run kvmha.deploy"
+    assert hint in refusal(site, "start_vm new1")
+    succeeds(site, "set_vm new1 save_only=True")
+    succeeds(site, "set_vm new1 memory=32MiB save_only=True")  # the hosts are small
+    succeeds(site, "deploy")
+    assert runs(site, "new1") and not saved(site)
+
+
+@pytest.mark.parametrize("command", ["delete_vm", "delete_disks"])
+def test_a_deletion_takes_the_entry_along(site, command):
+    succeeds(site, f"{command} new1 confirm=new1 allow=data_loss")
+    assert not saved(site) and not list(site.folder.glob("vms/*"))
+    assert "new1" not in str(site.cluster.files)
+
+
+def test_an_entry_without_files_starts_no_blank_vm(site):
+    site.cluster.files.remove("/srv/vmstore/new1/.clone.json")
+    assert "the files of new1 no longer exist" in refusal(site, "start_vm new1")
+    assert "has a VM new1" in refusal(site, "create_vm new1 disk=1MiB")
+
+
+def test_without_vm_commands_the_entry_is_printed(deployed):
+    site = deployed.copy()
+    site.document = site.document | {"vm_commands": False}
+    answer = succeeds(site, CLONE)
+    assert yaml.safe_load(answer["notes"][-2].partition("vms: ")[2]) == answer["entry"]
+    assert not saved(site)
