@@ -6,6 +6,7 @@ The settings of tests/contract/stack/vm_backup/test_histories.py choose other hi
 from __future__ import annotations
 
 import json
+import shlex
 from typing import Any
 
 import pytest
@@ -58,10 +59,34 @@ class Cluster(Driver):
         return str(self.story.lab.node(self.host).run(f"set -e\n{script}").stdout)
 
     def edit(self, vm: dict[str, Any], keep: int) -> None:
+        self._edit_pillar(vm, keep)
+        if self.by_command:
+            self._run(f"set_vm {self.name} {self._settings} save_only=True")
+
+    def _edit_pillar(self, vm: dict[str, Any], keep: int) -> None:
         self.vm = vm | _IN_THE_LAB
         with edited(self.story) as pillar:
-            pillar["vms"] = [*self.site["vms"], self.vm]
+            pillar["vms"] = [*self.site["vms"], *([] if self.by_command else [self.vm])]
             pillar["vm_backups"]["keep"] = keep
+
+    @property
+    def _settings(self) -> str:
+        settings = {key: value for key, value in self.vm.items() if key != "name"}
+        return f"settings={shlex.quote(json.dumps(settings))}"
+
+    def create_by_command(self, vm: dict[str, Any], keep: int) -> None:
+        self._edit_pillar(vm, keep)
+        self._run("deploy")  # the record must not have the former VM
+        self._run(f"create_vm {self.name} {self._settings}")
+        self.stop()
+
+    def resize_by_command(self, sizes: list[str]) -> None:
+        self._run(f"set_vm {self.name} disk={','.join(sizes)}")
+
+    def delete_by_command(self) -> list[str]:
+        preview = json.loads(self._run(f"delete_vm {self.name} test=True --out=json"))
+        self._run(f"delete_vm {self.name} confirm={self.name} allow=data_loss")
+        return [change["address"].removeprefix("file:") for change in preview["changes"]]
 
     def create(self) -> None:
         self._run("deploy")
@@ -84,7 +109,10 @@ class Cluster(Driver):
     def wipe(self) -> None:
         """Remove the VM with all its files and backups."""
         self.stop()
-        self.delete_vm()
+        if self.by_command:
+            self.delete_by_command()
+        else:
+            self.delete_vm()
         backups = f"{self.site['vm_backups']['directory']}/*"
         self.shell(f"rm -rf {self.fast}/life* {backups}/life")
 

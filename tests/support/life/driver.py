@@ -14,12 +14,14 @@ class Driver(ABC):
     """The cluster has disk leases and backups. Each command is for the VM of the last ``edit``.
 
     ``home`` is the mount point of the default filesystem, and ``fast`` that of the one so named.
-    ``lacks`` has the steps that this driver cannot take.
+    ``lacks`` has the steps that this driver cannot take. With ``by_command``, the VM is in a file
+    of kvmha's, which ``edit`` changes without deploying it.
     """
 
     home: str
     fast: str
     lacks: frozenset[str] = frozenset()
+    by_command = False
 
     @abstractmethod
     def shell(self, script: str) -> str:
@@ -40,6 +42,18 @@ class Driver(ABC):
     @abstractmethod
     def delete_vm(self) -> None:
         """Remove the stopped VM from the pillar, and delete its files."""
+
+    @abstractmethod
+    def create_by_command(self, vm: dict[str, Any], keep: int) -> None:
+        """Create ``vm`` with ``create_vm``, and leave it stopped."""
+
+    @abstractmethod
+    def resize_by_command(self, sizes: list[str]) -> None:
+        """Give the disks these sizes with ``set_vm``."""
+
+    @abstractmethod
+    def delete_by_command(self) -> list[str]:
+        """Delete the VM, which may run, with ``delete_vm``; return the files in its preview."""
 
     @abstractmethod
     def start(self) -> None: ...

@@ -70,7 +70,7 @@ ROUND_TRIPS = (
 
 
 def draw(seed: int) -> str:
-    """Return the history of ``seed``."""
+    """Return the history of ``seed``. In a third of them, commands create and change the VM."""
     dice = random.Random(seed)
     themes = dice.sample(THEMES, dice.randint(3, 5))
     kinds = ["back_up"] * (len(themes) // 2) + [kind for theme in themes for kind in theme]
@@ -79,7 +79,8 @@ def draw(seed: int) -> str:
         taken.append(dice.choice([kind for kind in kinds if _is_useful(kind, taken)] or ["start"]))
         steps += [f"write {dice.randrange(100)}"] if dice.random() < 0.7 else []
         steps.append(f"{taken[-1]} {dice.randrange(100)}")
-    return ", ".join([*steps, "back_up"])
+    first = ["create_vm"] if seed % 3 == 2 else []
+    return ", ".join([*first, *steps, "back_up"])
 
 
 def _is_useful(kind: str, taken: Sequence[str]) -> bool:

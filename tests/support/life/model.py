@@ -50,17 +50,21 @@ class Life:
         self.of_namesakes: set[str] = set()
         self.restored: set[str] = set()  # since the last expiry
         driver.shell("\n".join(_ISO.format(driver.home, iso) for iso in CDS if iso))
-        self._create()
+        self._create(by_command=False)
 
-    def _create(self) -> None:
+    def _create(self, *, by_command: bool) -> None:
         self.names, self.runs, self.medium = [NAME], False, CDS[0]
         self.entries = {letter: entry | {"size": SIZE} for letter, entry in _DISKS.items()}
         self.in_pillar = {"a", "b"}
         self.data = dict.fromkeys("abch", bytes(SIZE))
         self.snapshots: dict[str, tuple[dict[str, bytes], str]] = {}  # data by letter, and the CD
         self.own: list[str] = []  # backups
-        self._edit()
-        self.driver.create()
+        self.driver.by_command = by_command
+        if by_command:
+            self.driver.create_by_command(self._vm(), self.keep)
+        else:
+            self._edit()
+            self.driver.create()
         self.verify()
 
     @property
@@ -234,16 +238,22 @@ class Life:
     # The pillar
 
     def _edit(self, entries: Mapping[str, dict[str, Any]] | None = None) -> None:
+        self.driver.edit(self._vm(entries), self.keep)
+
+    def _vm(self, entries: Mapping[str, dict[str, Any]] | None = None) -> dict[str, Any]:
         entries = entries or {letter: self.entries[letter] for letter in self.in_pillar}
         disks = [it | {"size": f"{it['size'] // MIB}MiB"} for _, it in sorted(entries.items())]
         vm = _VM | {"name": self.name, "disks": disks, "cdrom": f"{self.driver.home}/iso/{CDS[0]}"}
         former = {"former_names": self.names[:-1]} if self.names[:-1] else {}
-        self.driver.edit(vm | former, self.keep)
+        return vm | former
 
     def _deploy(self, *, live: bool = True) -> None:
         """A running VM then has each of its disks as the pillar says. A stopped one waits."""
         self._edit()
         self._command(partial(self.driver.deploy, live=live))
+        self._verify_deployed()
+
+    def _verify_deployed(self) -> None:
         self.verify()
         assert self.seen.stored.disks.keys() == self.in_pillar
         for letter in self.in_pillar & self.seen.disks.keys() if self.runs else ():
@@ -269,7 +279,12 @@ class Life:
 
     def grow(self, number: int) -> None:
         self._entry(number)["size"] += MIB
-        self._deploy()
+        if not (self.driver.by_command and self.runs):
+            self._deploy()
+            return
+        sizes = [disk["size"] for disk in self._vm()["disks"]]
+        self._command(partial(self.driver.resize_by_command, sizes))
+        self._verify_deployed()
 
     def move(self, number: int) -> None:
         if not (entry := self._entry(number)).pop("filesystem", ""):
@@ -314,24 +329,43 @@ class Life:
 
     # Names and copies
 
-    def rename(self, _: int) -> None:
+    def rename(self, _: int) -> bool:
+        if self.driver.by_command:  # no command gives its file another name
+            return False
         self.names.append(f"{NAME}{len(self.names)}")
         self._edit()
         self.driver.rename()
         self.restored.clear()
         self.verify()
         self._deploy()
+        return True
 
     def reuse_name(self, _: int) -> bool:
         """A new VM takes the place of this one, whose backups must stay."""
+        return self._replace(by_command=self.driver.by_command)
+
+    def create_vm(self, _: int) -> bool:
+        """The same, and commands create, resize and delete the new VM."""
+        return self._replace(by_command=True)
+
+    def _replace(self, *, by_command: bool) -> bool:
         if self.name != NAME:
             return False
-        self.stop(0)
         self.of_namesakes = set(self.driver.backups())
-        self.driver.delete_vm()
+        if self.driver.by_command:
+            self._delete_by_command()
+        else:
+            self.stop(0)
+            self.driver.delete_vm()
         self.driver.shell(f"rm -rf {self.driver.fast}/{NAME}")  # disks that were removed
-        self._create()
+        self._create(by_command=by_command)
         return True
+
+    def _delete_by_command(self) -> None:
+        """The preview names each disk, and the VM's folder is gone afterwards."""
+        disks = {str(it.path) for it in self.seen.stored.disks.values()}
+        assert disks <= {*self.driver.delete_by_command()}, "the preview lacks a disk"
+        self.driver.shell(f"test ! -e {self.driver.home}/{NAME}")
 
     def clone(self, number: int) -> None:
         """Of the VM, or of a snapshot."""

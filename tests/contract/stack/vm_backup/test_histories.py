@@ -54,6 +54,11 @@ def test_the_steps_that_the_sample_lacks(hosts):
         assert life.counts["refusals"] and life.counts["expired"]
 
 
+def test_a_vm_that_commands_create_resize_and_delete(hosts):
+    with new_life(hosts) as life:
+        life.play("create_vm, start, write, snapshot, grow, move 1, reuse_name")
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("history", histories.FOUND)
 def test_a_history_that_once_failed(hosts, history):

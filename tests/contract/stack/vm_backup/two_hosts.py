@@ -27,8 +27,11 @@ from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
 from kvmha.model.cluster import xml_path
+from kvmha.operations.deployment.vm_entries.desired import Options, changed
 from kvmha.operations.vm.cdrom import on_node as cdrom
 from kvmha.operations.vm.clone import on_node as clones
+from kvmha.operations.vm.deletion import on_node as deletions
+from kvmha.operations.vm.deletion.on_master import named_files
 from kvmha.operations.vm.rename import files as renames
 from kvmha.operations.vm.restore import on_node as restores
 from kvmha.operations.vm.restore.survey import Request
@@ -184,6 +187,25 @@ class TwoHosts(Driver):
     def delete_vm(self) -> None:
         without = load(self.pillar | {"vms": []})
         leftovers.apply(without, self.name, leftovers.plan(self.runner, without, self.name))
+
+    def create_by_command(self, vm: dict[str, Any], keep: int) -> None:
+        settings = {key: value for key, value in vm.items() if key != "name"}
+        self.edit(changed({"name": vm["name"]}, Options(settings=settings), {}), keep)
+        self.create()
+
+    def resize_by_command(self, sizes: list[str]) -> None:
+        entry = changed(self.pillar["vms"][0], Options(disks=sizes), {})
+        self.edit(entry, self.pillar["vm_backups"]["keep"])
+        self.deploy(live=True)
+
+    @command
+    def delete_by_command(self) -> list[str]:
+        named = named_files(self.spec, self.name)
+        self.pillar["vms"], self.spec = [], load(self.pillar | {"vms": []})
+        preview = deletions.list_files(self.here, self.name, named, True)
+        self.stop()
+        deletions.delete_files(self.here, self.name, None, named)
+        return [change.at.name for change in preview.changes]
 
     @command
     def start(self) -> None:
