@@ -9,6 +9,7 @@ import contextlib
 import sys
 import time
 from collections.abc import Callable
+from functools import partial
 from platform import python_version
 from typing import Any
 
@@ -20,11 +21,20 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.read_only import Upkeep, upkeep
 from kvmha.core.salt_commands import as_typed
 from kvmha.jobs import attendant, lock, progress
-from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter import commands, members
 from kvmha.jobs.salt_adapter.loading import virtual
+from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, own_path, typed
 from kvmha.jobs.salt_adapter.progress_events import heard
-from kvmha.jobs.salt_run import answer_of, job, master_of, names_in, view, with_file
+from kvmha.jobs.salt_run import (
+    answer_of,
+    job,
+    master_of,
+    names_in,
+    view,
+    with_current_pillar,
+    with_file,
+)
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -162,14 +172,23 @@ def _plan(function: str, pillar: Any, minion: str, allow: Any, details: bool) ->
 
 def _orchestrate(sls: str, pillar: dict[str, Any], minion: str) -> Any:
     """Return the results of an orchestration; lines that say why, where there could be none."""
-    try:
-        pillar = master_of(__opts__, pillar, minion).document_of_run() | pillar
-    except KvmhaError as error:
-        return [str(error)]
+
+    def document(master: Master) -> dict[str, Any]:
+        # Salt renders the pillar before its first state, which would be too early for a wait.
+        if sls == "kvmha" and "kvmha" not in pillar and master.document(None):
+            lock.acquire(master, master.cluster(None)[1], "a deployment")
+        return master.document_of_run()
+
+    load = partial(master_of, __opts__, pillar, minion)
     reminders = progress.reminders(is_quiet=bool(__opts__.get("quiet")))
     with progress.shown() as is_shown, _show_progress(is_shown), reminders:
         try:
-            run = __salt__["state.orchestrate"](sls, pillar=pillar)
+            with commands.checking():
+                own = with_current_pillar(__opts__, load, document)
+        except KvmhaError as error:
+            return [str(error)]
+        else:
+            run = __salt__["state.orchestrate"](sls, pillar=own | pillar)
         finally:
             lock.release()
     results = printable.data(next(iter(run["data"].values())))

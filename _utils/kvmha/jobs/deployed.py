@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -24,21 +24,26 @@ FILE = "deployed.json"
 class Deployed:
     """The digest of the ``pillar`` of the last deployment, its ``time``, and the sealed document.
 
-    Releases up to 1.2 stored no ``document``.
+    Releases up to 1.2 stored no ``document``. ``begun`` is the sealed document of a later
+    deployment of single VMs that has not ended; ``unfinished`` are the VMs of all such deployments.
     """
 
     pillar: str
     time: str
     document: str = ""
+    begun: str = ""
+    unfinished: tuple[str, ...] = ()
 
 
 @immutable
 class LastDocument:
-    """The last deployed ``document``, and the ``time`` of that deployment."""
+    """The last deployed ``document``, and the ``time`` of that deployment; see ``Deployed``."""
 
     document: Mapping[str, Any]
     time: str
     is_from_backup: bool = False
+    begun: Mapping[str, Any] | None = None
+    unfinished: tuple[str, ...] = ()
 
 
 def note_deployment(master: Master) -> None:
@@ -52,11 +57,19 @@ def note_deployment(master: Master) -> None:
     )
 
 
+def note_beginning(master: Master, last: LastDocument, vms: Collection[str]) -> None:
+    """Record that the current pillar is about to be deployed for ``vms``, on top of ``last``."""
+    keys, unfinished = Keys.of_master(master.opts), tuple(sorted({*last.unfinished, *vms}))
+    sealed, begun = keys.seal(last.document), keys.seal(master.document(None))
+    record = Deployed(digest(last.document), last.time, sealed, begun, unfinished)
+    master.keep(master.cluster(None)[1], FILE, record)
+
+
 def note_if_new(master: Master) -> None:
     """Record the current pillar, which the cluster already matches, unless it is on record."""
     pillar, cluster = master.cluster(None)
     last = master.cached(cluster, FILE, Deployed)
-    if not (last and last.document and last.pillar == pillar):
+    if not (last and last.document and last.pillar == pillar and not last.begun):
         note_deployment(master)
 
 
@@ -71,7 +84,9 @@ def last_document(folder: Path, keys: Keys) -> LastDocument | None:
         return None
     if record.document:
         with suppress(KvmhaError):
-            return LastDocument(keys.unseal(record.document), record.time)
+            begun = keys.unseal(record.begun) if record.begun else None
+            document = keys.unseal(record.document)
+            return LastDocument(document, record.time, begun=begun, unfinished=record.unfinished)
     store = Store(folder / FOLDER, keys)
     for name in reversed(store.names()):
         with suppress(KvmhaError, KeyError, ValueError):  # a damaged backup

@@ -18,6 +18,7 @@ from kvmha.jobs.health import keep_as_latest, observe
 from kvmha.jobs.nodes import C, Nodes, Wait, required
 from kvmha.jobs.on_node import plan_votes
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import CLUSTER, Scope
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.rule_helpers import known
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect, Crm, MinionState
@@ -76,8 +77,9 @@ class Job:
         node: str = "",
         needs: Collection[Aspect] = USUAL,
         focus: Focus | None = None,
+        scope: Scope = CLUSTER,
     ) -> Job:
-        """Start a job: lock the cluster under the name ``title``, and take a snapshot.
+        """Start a job: lock its ``scope`` under the name ``title``, and take a snapshot.
 
         A ``test`` takes no lock. Raises KvmhaError if ``node`` is not in the pillar, and Refused if
         Pacemaker may be running but no node could query it.
@@ -87,8 +89,9 @@ class Job:
             names = [other.name for other in cluster.nodes]
             raise KvmhaError(f"the pillar has no node {node!r}", hint=known(node, names))
         if not test:
-            lock.acquire(master, cluster, title)
+            lock.acquire(master, cluster, title, scope)
             master.progress("plan: checking the cluster")
+        master.run.vms = None if scope.is_cluster else scope.vms
         incidents.forget(master)  # a job begins again after its wait for a window
         job = cls(
             master,
@@ -109,7 +112,7 @@ class Job:
         else:
             job.snapshot = observe(master, cluster, pillar, job.needs, needed=[node, *marked])
         if not test:
-            job._await_earlier_run()
+            job._await_earlier_run(marks if lock.covers(CLUSTER) else marked)
         idle = {name for name, it in job.snapshot.each(MinionState).items() if not it.busy}
         for name in marks.keys() & (idle | master.run.absent):
             for mark in marks[name]:
@@ -151,14 +154,21 @@ class Job:
         gather.remember_absent(nodes, self.snapshot, nodes.minions)
         keep_as_latest(self.master, self.snapshot, is_unjudged=False)
 
-    def _await_earlier_run(self) -> None:
+    def _await_earlier_run(self, marked: Collection[str]) -> None:
         """Wait until no node is still working for an earlier command.
 
         The wait for a node ends when the node reports that it is idle. It also ends when the node
-        is both unreachable and no longer a cluster member.
+        is both unreachable and no longer a cluster member. On a node that is not ``marked``, the
+        steps of jobs are those of commands for other VMs, and do not count.
         """
+
+        def is_busy(node: str, minion: MinionState) -> bool:
+            return any(node in marked or name != node_calls.ACT for name in minion.busy)
+
         heard = [node for node in self.snapshot.nodes if node.answered and not node.failure]
-        names = [it.name for it in heard if isinstance(it.minion, Unknown) or it.minion.busy]
+        names = [
+            it.name for it in heard if isinstance(it.minion, Unknown) or is_busy(it.name, it.minion)
+        ]
 
         def still_busy() -> Iterator[str]:
             asked = {*names, *filter(self.snapshot.is_member, self.nodes.minions)}
@@ -166,7 +176,7 @@ class Job:
             seen = gather.observe_cluster(self.nodes, aspects, names=asked, needed=names)
             for node in map(seen.node, names):
                 if not isinstance(node.minion, Unknown):
-                    if node.minion.busy:
+                    if is_busy(node.name, node.minion):
                         yield node.name
                 elif node.answered or seen.is_member(node.name):
                     yield f"{node.name} ({node.minion.reason})"

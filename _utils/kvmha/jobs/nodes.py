@@ -17,9 +17,11 @@ from kvmha.jobs.salt_adapter import commands, waiting
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.sealed_lines import SealedLines
 from kvmha.jobs.salt_adapter.waiting import Replies, Silent
+from kvmha.jobs.vm_files import FOLDER as VM_FILES
 from kvmha.model.cluster import ClusterSpec, Deadlines
 from kvmha.stack import node_calls
 from kvmha.stack.node_calls import AT_WORK, Minion, NodeContext
+from kvmha.stack.pillar.document import digest_for
 
 C = TypeVar("C", bound=NodeContext | Minion)
 P = ParamSpec("P")
@@ -153,11 +155,11 @@ class Nodes:
         """Run ``function`` on ``nodes``; return node -> result, or Unknown with the reason.
 
         ``waits`` is called after each response, and returns the nodes that get a shorter timeout.
-        If ``function`` is long-running (decorated with ``@lasts``), the cluster's lock is released
+        If ``function`` is long-running (decorated with ``@lasts``), the command's lock is released
         first, and stays released for the rest of the command.
         """
         entry, request = node_calls.request(function, *args, **kwargs)
-        request["spec"] = self.pillar
+        request["spec"] = self._spec()
         if self.pillar and self.master.fallback:
             asked = [minion for node, minion in self.minions.items() if node in nodes]
             request["deployed"] = self.master.sealed_document(asked)
@@ -174,6 +176,15 @@ class Nodes:
             return result
 
         return self.salt(nodes, entry, request, parse, waits)
+
+    def _spec(self) -> str:
+        """Return the digest for the nodes. Commands may change the files of other VMs meanwhile."""
+        master, vms = self.master, self.master.run.vms
+        if vms is None or master.fallback or not self.pillar:
+            return self.pillar
+        if not any(master.config_folder.glob(f"kvmha/*/{VM_FILES}")):
+            return self.pillar
+        return digest_for(master.document(None), vms)
 
     def salt(
         self,

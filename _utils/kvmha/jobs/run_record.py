@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, MutableMapping, Sequence
+from collections.abc import Callable, Collection, Mapping, MutableMapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
@@ -56,6 +56,9 @@ class Run:
     # States of the master that have nothing to do, each with its notes.
     idle: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     deferred: Sequence[Vm] = ()  # new VMs whose unattended installation comes last
+    # Set while the command can begin again: has another one changed the VMs since it was loaded?
+    is_outdated: Callable[[], bool] = lambda: False
+    vms: tuple[str, ...] | None = None  # all that it works on, unless that is the whole cluster
     records: dict[type, Any] = field(default_factory=dict)  # of the operations, by their class
 
 

@@ -13,7 +13,7 @@ from typing import Any
 from kvmha.core.allowance import Allowance, AllowanceLike, narrowest, permission
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
-from kvmha.core.names import confirmation, names_in
+from kvmha.core.names import confirmation, is_vm_resource, names_in, vm_name_of
 from kvmha.core.plan import Disruption, Plan
 from kvmha.jobs import attendant, incidents, lock, progress
 from kvmha.jobs.focus import Focus
@@ -21,6 +21,7 @@ from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import commands
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import refuse_unconfirmed
+from kvmha.jobs.scope import CLUSTER, Scope
 from kvmha.jobs.window import next_start
 from kvmha.observing.facts.aspects import BASIC, USUAL, Aspect
 
@@ -101,24 +102,26 @@ def run(
     window: str = "",
     needs: Collection[Aspect] = USUAL,
     focus: Focus | None = None,
+    scope: Scope = CLUSTER,
 ) -> dict[str, Any]:
     """Run a job: call ``plan`` to get the steps, perform them, and return the result.
 
-    With ``test``, only a preview is returned. ``title`` is shown to other commands that find the
-    cluster locked by this job. ``node`` is the host that the command names, and must be in the
-    pillar. If ``allow`` is None, the user's confirmation permits any disruption.
+    With ``test``, only a preview is returned. ``title`` is shown to other commands that wait for
+    the ``scope`` that this job has locked. ``node`` is the host that the command names, and must be
+    in the pillar. If ``allow`` is None, the user's confirmation permits any disruption. A job whose
+    plan disturbs further VMs locks these too, and plans again.
 
-    The cluster is not locked while the job waits for the maintenance window (``window``) or for the
+    Nothing is locked while the job waits for the maintenance window (``window``) or for the
     user's answer. After each such wait, the work is planned and checked again. See ``Job`` for
     ``needs`` and ``focus``.
     """
-    again = partial(run, master, title, plan, test=False, node=node, needs=needs, focus=focus)
+    given: dict[str, Any] = {"node": node, "needs": needs, "focus": focus}
     user, out = attendant.current(), master.run.out
-    asks = user.can_be_asked and not (test or confirm)
+    asks = user.answer is not None and not (test or confirm)
     with commands.checking():
-        only_looks = test or bool(window)
-        job = Job.begin(master, title, test=only_looks, node=node, needs=needs, focus=focus)
-        work = plan(job).for_user(is_asked=asks)
+        job, work, scope = _planned(master, title, plan, scope, test=test or bool(window), **given)
+    work = work.for_user(is_asked=asks)
+    again = partial(run, master, title, plan, test=False, scope=scope, **given)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
         return Plan(notes=(*incidents.sentences(master), *work.notes)).to_dict()
     start = next_start(window, datetime.fromtimestamp(master.world.now()), work.seconds)
@@ -135,7 +138,9 @@ def run(
     if test:
         how = f"add confirm={confirmation(work.confirm)}" if work.confirm else "leave out test=True"
         return todo.noted(work.proceed or f"to proceed, {how}").to_dict()
-    if work.confirm and asks:
+    if work.confirm and asks and not user.can_be_asked:  # it began again after the user agreed
+        confirm = work.confirm
+    elif work.confirm and asks:
         lock.release()
         text = f"{todo.text()}\nThis {work.effect}."
         user.ask(text, _effects(todo), todo.disruption, work.confirm)
@@ -146,9 +151,17 @@ def run(
     if work.confirm:
         refuse_unconfirmed(confirm, work.confirm, work.effect)
     if window:
+        lock.release()
         master.progress(f"{title} {when[0]}")
         with progress.awaiting(None):
             master.world.pause(max(start.timestamp() - master.world.now(), 0))
+        lock.acquire(master, job.cluster, title, scope)
+        now = max(
+            datetime.fromtimestamp(master.world.now()).replace(second=0, microsecond=0), start
+        )
+        if next_start(window, now, work.seconds) > now:
+            text = f"{title} no longer fits into the window {window}; nothing was changed"
+            raise Refused(text, hint="other commands came first; repeat this one")
         return again(confirm=confirm, allow=allow)
     if focus and not all(
         job.snapshot.node(it).answered for it in job.hosts({*todo.interrupted} - {*focus.vms})
@@ -159,6 +172,29 @@ def run(
     closing = tuple(work.closing())  # first, since it may look at the nodes again
     notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
     return replace(done, base=todo.base, notes=notes, impact=()).to_dict()
+
+
+def _planned(
+    master: Master,
+    title: str,
+    plan: Callable[[Job], Work],
+    scope: Scope,
+    *,
+    test: bool,
+    **given: Any,
+) -> tuple[Job, Work, Scope]:
+    """Begin the job; return it, its work, and ``scope`` with all VMs that the work disturbs."""
+    out = master.run.out
+    while True:
+        job = Job.begin(master, title, test=test, scope=scope, **given)
+        work = plan(job)
+        todo = preview(work.steps)
+        moved = (name for name, (old, new) in todo.placement.items() if old and new and old != new)
+        disturbed = {*scope.vms, *todo.interrupted, *map(vm_name_of, filter(is_vm_resource, moved))}
+        scope = replace(scope, vms=tuple(sorted(disturbed)))
+        if test or lock.covers(scope):
+            return job, work, scope
+        master.run.out = out
 
 
 def _perform_work(job: Job, work: Work) -> Plan:
@@ -197,6 +233,7 @@ def _effects(todo: Plan) -> list[str]:
 def perform(job: Job, steps: Iterable[JobStep]) -> Plan:
     """Run each step and its health check, and return the changes. Stops at the first error."""
     commands.acts()
+    job.master.run.is_outdated = lambda: False  # it cannot begin again any more
     done = []
     for step in steps:
         if step.title:

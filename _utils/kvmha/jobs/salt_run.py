@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, TypeVar
 
 from salt.exceptions import SaltException
 
@@ -16,6 +18,8 @@ from kvmha.jobs.salt_adapter import commands, misplaced
 from kvmha.jobs.salt_adapter.log import keep_quiet
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.modules import exit_status, is_for_people, is_refusal
+
+R = TypeVar("R")
 
 
 def answer_of(
@@ -38,14 +42,47 @@ def answer_of(
     try:
         with progress.reminders(is_quiet=bool(opts.get("quiet"))):
             own = pillar if needs_document else {"kvmha": {}}
-            master = master_of(opts, own, minion, applies_pillar=applies_pillar)
-            return master.call(function, **given, **_with_selected_vms(master, kwargs))
+            return with_current_pillar(
+                opts,
+                lambda: master_of(opts, own, minion, applies_pillar=applies_pillar),
+                lambda it: it.call(function, **given, **_with_selected_vms(it, kwargs)),
+            )
     except (KvmhaError, SaltException) as error:
         if isinstance(error, Refused) or is_refusal(error):
             commands.refuse()
         return {"problems": [with_file(opts, str(error))]}
     finally:
         lock.release()
+
+
+def with_current_pillar(
+    opts: Mapping[str, Any], load: Callable[[], Master], work: Callable[[Master], R]
+) -> R:
+    """Return the result of ``work`` for the master that ``load`` returns.
+
+    A command needs the pillar to find its queue. If another one has changed the VMs by the time
+    that it is this one's turn, ``work`` begins again with a new master, and keeps that turn.
+    """
+
+    def attempt() -> R:
+        before, master = _versions(opts), load()
+        master.run.is_outdated = lambda: _versions(opts) != before
+        return work(master)
+
+    while True:
+        with suppress(lock.Outdated):
+            return attempt()
+
+
+def _versions(opts: Mapping[str, Any]) -> dict[str, tuple[int, int]]:
+    """Return inode and time of the VMs' files and the records of deployments, in all clusters."""
+    root, versions = Path(opts.get("conf_file", "")).parent / "kvmha", {}
+    with suppress(OSError):  # loading the pillar reports a folder that cannot be read
+        for path in (*root.glob("*/vms/*.yaml"), *root.glob("*/deployed.json")):
+            with suppress(FileNotFoundError):
+                status = path.stat()
+                versions[str(path)] = status.st_ino, status.st_mtime_ns
+    return versions
 
 
 def job(

@@ -169,6 +169,12 @@ class Deadlines:
         default=timedelta(seconds=5),
         example="5s",
     )
+    queue: timedelta = field(
+        "duration",
+        "Time that a command waits for other commands, before it is refused.",
+        default=timedelta(minutes=15),
+        example="15min",
+    )
     membership: timedelta = field(
         "duration",
         "Time for all nodes to join the cluster.",

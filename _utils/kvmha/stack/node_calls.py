@@ -29,7 +29,7 @@ from kvmha.model.rule_helpers import known
 from kvmha.model.vms import Vm
 from kvmha.stack.host.homes import with_current_filesystems
 from kvmha.stack.pillar import load_own
-from kvmha.stack.pillar.document import PillarDiffers, digest, own_document, secrets_of
+from kvmha.stack.pillar.document import PillarDiffers, matches, of_whole, own_document, secrets_of
 
 if typing.TYPE_CHECKING:
     from kvmha.stack.host.platforms import Platform
@@ -37,7 +37,8 @@ if typing.TYPE_CHECKING:
 F = TypeVar("F", bound=Callable[..., Any])
 SYNC = "salt-run kvmha.plan gives the nodes the master's version of kvmha"
 _ENTRIES: dict[Callable[..., Any], str] = {}  # the function of kvmha_job that may call each
-AT_WORK = ("state.", "kvmha_job.act", "kvmha_maintenance.")
+ACT = "kvmha_job.act"
+AT_WORK = ("state.", ACT, "kvmha_maintenance.")
 
 
 @immutable
@@ -67,34 +68,35 @@ class Minion:
     def document(self) -> Mapping[str, Any]:
         """The minion's ``kvmha`` pillar data, refreshed if it differs from the master's.
 
-        Raises PillarDiffers if it still differs after the refresh.
+        Raises PillarDiffers if it still differs after the refresh, in more than the VMs that other
+        commands may be changing: see ``digest_for``.
         """
-        try:
-            return self._matching_document()
-        except KvmhaError:
-            if not (self.digest and self.opts.get("master_uri")):
-                raise
-        from kvmha.stack.pillar.renewal import renew  # noqa: PLC0415
+        with suppress(KvmhaError):
+            return self._matching_document(of_whole(self.digest))
+        if self.digest and self.opts.get("master_uri"):
+            from kvmha.stack.pillar.renewal import renew  # noqa: PLC0415
 
-        self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
-        renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
-        return self._matching_document()
+            self.salt["saltutil.refresh_pillar"](wait=True)  # first: it clears the master's cache
+            renew(self.opts, typing.cast(MutableMapping[str, Any], self.pillar), lambda: None)
+        with suppress(KvmhaError):
+            return self._matching_document(of_whole(self.digest))
+        return self._matching_document(self.digest)
 
-    def _matching_document(self) -> Mapping[str, Any]:
-        """Return the pillar data that matches ``digest``, or raise PillarDiffers.
+    def _matching_document(self, spec: str) -> Mapping[str, Any]:
+        """Return the pillar data that matches ``spec``, or raise PillarDiffers.
 
         During an acceptance test, the master adds a test VM to its copy of the pillar data. If the
         digest does not match, it is therefore compared again with that VM added. See ADR 105.
         """
         try:
-            return own_document(self.pillar, self.digest or None)
+            return own_document(self.pillar, spec or None)
         except PillarDiffers:
             from kvmha.stack.pillar.acceptance_vm import with_acceptance_vm  # noqa: PLC0415
 
             with suppress(KvmhaError):  # an outdated pillar may be invalid
                 cluster = load_own(self.pillar, rules=False)
                 extended = with_acceptance_vm(own_document(self.pillar), cluster)
-                if digest(extended) == self.digest:
+                if matches(extended, spec):
                     return extended
             raise
 

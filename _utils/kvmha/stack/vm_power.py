@@ -22,7 +22,7 @@ from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history, settings
-from kvmha.stack.resources import retries
+from kvmha.stack.resources import retries, shortage
 from kvmha.stack.resources.migration_time import to_stop
 from kvmha.stack.resources.transition import consequences, simulation
 from kvmha.stack.resources.transition.proposal import Proposal, allowing, no_worse_than
@@ -166,15 +166,23 @@ def plan_start(here: NodeContext, vms: tuple[str, ...]) -> Plan:
 
 def plan_start_in(runner: Runner, folders: Mapping[str, str]) -> Plan:
     """Plan to start VMs, given the folder of each. Like ``plan_start``, but needs no pillar."""
-    proposal = _propose_start(runner, tuple(folders), pacemaker.require_cib(runner))
+    base = pacemaker.require_cib(runner)
+    proposal = _propose_start(runner, tuple(folders), base)
     ended: list[str] = []
     for vm in (vm_name_of(resource) for resource in proposal.subjects):
         ended += lock.refuse_busy(folders[vm])
         _refuse_interrupted(folders[vm], vm)
-        if not proposal.after.get(vm_resource(vm)):
-            hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
-            raise Refused(f"Pacemaker would not start {vm}", hint=hint)
+    _refuse_unplaced(runner, base, proposal)
     return replace(proposal.plan, impact=(*ended, *proposal.plan.impact))
+
+
+def _refuse_unplaced(runner: Runner, base: str, proposal: Proposal) -> None:
+    """Raise Refused if a VM would not start, or only in place of one that is about to."""
+    for vm in (vm_name_of(it) for it in proposal.subjects if not proposal.after.get(it)):
+        hint = f"name the VMs that it depends on, too; see salt-run kvmha.explain {vm}"
+        raise Refused(f"Pacemaker would not start {vm}", hint=hint)
+    if proposal.subjects:
+        shortage.refuse_competing(runner, base, proposal)
 
 
 @acts
@@ -192,7 +200,14 @@ def start_with(
     runner: Runner, vms: tuple[str, ...], approved: Plan, tell: Callable[[str], None]
 ) -> Plan:
     """Start ``vms`` and wait until they run. Unlike ``start``, needs no pillar and locks no VM."""
-    done = transition(runner, partial(_propose_start, runner, vms), no_worse_than(approved), tell)
+
+    def edit(base: str) -> Proposal:
+        proposal = _propose_start(runner, vms, base)
+        if approved:  # another command may have taken the memory since
+            _refuse_unplaced(runner, base, proposal)
+        return proposal
+
+    done = transition(runner, edit, no_worse_than(approved), tell)
     places = {vm: done.placement.get(vm_resource(vm)) for vm in vms}
     if down := [vm for vm, nodes in places.items() if nodes and not nodes[1]]:
         text = "; ".join(f"{vm} has not started" for vm in down)

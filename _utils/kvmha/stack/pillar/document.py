@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from kvmha.core.errors import KvmhaError
@@ -76,7 +76,7 @@ def own_document(
     if "kvmha" not in pillar and pillar.get("_errors"):  # where Salt keeps why it has no more
         raise KvmhaError("\n".join(map(str, pillar["_errors"])))
     document = _as_own(pillar.get("kvmha") or {})
-    if spec and digest(document) != spec:
+    if spec and not matches(document, spec):
         raise PillarDiffers(is_form=KEY in document)
     if PLANNED in pillar and digest(document) != pillar[PLANNED]["pillar"]:
         raise KvmhaError(
@@ -205,3 +205,30 @@ def digest(document: Mapping[str, Any]) -> str:
     lasting = {key: value for key, value in document.items() if key not in _MASTER_ONLY_KEYS}
     text = json.dumps(without_secrets(lasting), sort_keys=True, default=str)
     return _PREFIX + hashlib.sha256(text.encode()).hexdigest()[:32]
+
+
+def digest_for(document: Mapping[str, Any], vms: Collection[str]) -> str:
+    """Return a digest that ``matches`` every document that differs only in other VMs than ``vms``.
+
+    Its words are the digest of the whole, that of the part without the other VMs, and ``vms``.
+    """
+    return " ".join([digest(document), _digest_of_part(document, vms), *vms])
+
+
+def of_whole(spec: str) -> str:
+    """Return the digest of the whole document in ``spec``, which may come from ``digest_for``."""
+    return spec.partition(" ")[0]
+
+
+def matches(document: Mapping[str, Any], spec: str) -> bool:
+    """Return True if ``document`` has the digest ``spec``, from ``digest`` or ``digest_for``."""
+    whole, *rest = spec.split(" ")
+    return digest(document) == whole or (
+        bool(rest) and _digest_of_part(document, rest[1:]) == rest[0]
+    )
+
+
+def _digest_of_part(document: Mapping[str, Any], vms: Collection[str]) -> str:
+    listed = document.get("vms")
+    entries = (it for it in listed if isinstance(it, Mapping)) if isinstance(listed, list) else ()
+    return digest({**document, "vms": [it for it in entries if str(it.get("name")).strip() in vms]})

@@ -225,6 +225,7 @@ class _Edit:
             proposal = with_impact(self.runner, plan, base, new, owners)
             if self.desired.by_memory:
                 shortage.refuse(base, proposal, self.desired.aside)
+                shortage.refuse_competing(self.runner, base, proposal, self.desired.aside)
             return proposal
         return Proposal(edited.text, plan)
 

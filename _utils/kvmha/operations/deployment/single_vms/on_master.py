@@ -17,13 +17,14 @@ from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.printable import some
 from kvmha.core.secrets import REFERENCE
 from kvmha.jobs import deployed, health, lock
+from kvmha.jobs.deployed import LastDocument
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.runner import JobStep, Work, command_line, in_sequence, run
 from kvmha.jobs.salt_adapter.master import Fallback, Master
 from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT
 from kvmha.jobs.salt_adapter.seal import Keys
-from kvmha.model.cluster import ClusterSpec
+from kvmha.jobs.scope import Scope
 from kvmha.model.rule_helpers import known
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
@@ -63,6 +64,11 @@ class Order:
     otherwise: str = f"deploy the whole cluster: {DEPLOY}"
     extend: Callable[[Deployment, Work], Work] = lambda _, work: work
 
+    @property
+    def title(self) -> str:
+        """The job's name for people."""
+        return f"the deployment of {some(self.vms, _MOST)}"
+
     def refuse(self, reasons: Collection[str]) -> None:
         """Raise Refused if there are ``reasons`` why the VMs cannot be deployed alone."""
         if reasons:
@@ -94,38 +100,70 @@ def minion_argument(master: Master) -> list[str]:
     return [f"minion={master.source}"] if master.source else []
 
 
+def scope_of(vms: Collection[str]) -> Scope:
+    """Return the scope of a deployment of ``vms``: each builds on the document of the last."""
+    return Scope(tuple(vms), rearranges=True)
+
+
 def deploy(
     master: Master, order: Order, *, allow: AllowanceLike, confirm: str = "", test: bool
 ) -> dict[str, Any]:
     """Run the job for ``order``. The nodes get its document from the master, for this job only."""
     cluster, keys = master.cluster(None)[1], Keys.of_master(master.opts)
-    title = f"the deployment of {some(order.vms, _MOST)}"
     if not test:
-        lock.acquire(master, cluster, title)
-    last = deployed.last_document(master.folder_of(cluster), keys)
-    order.refuse([] if last else ["this master has not deployed the cluster yet"])
-    assert last
+        lock.acquire(master, cluster, order.title, scope_of(order.vms))
+    recorded = deployed.last_document(master.folder_of(cluster), keys)
+    order.refuse([] if recorded else ["this master has not deployed the cluster yet"])
+    assert recorded
+    last = _as_deployed(master, order, recorded, test=test)
     document = scope.with_vms_of(last.document, order.draft, order.vms)
-    before = _checked(order, last.document, document)
-    minions = frozenset(node.minion_id for node in before.nodes)
-    fallback = Fallback(f"{title} applies no states", minions, keys)
-    earlier, scoped = (
-        replace(master, pillar={**master.pillar, DOCUMENT: it}, fallback=fallback)
-        for it in (last.document, document)
-    )
+    _check_alone(order, last.document, document)
 
     def plan(job: Job) -> Work:
-        if deployed.last_document(master.folder_of(cluster), keys) != last:  # during the question
+        if deployed.last_document(master.folder_of(cluster), keys) != recorded:
             raise Refused("another deployment has run meanwhile", hint="repeat the command")
-        deployment = Deployment(job, order, earlier)
+        deployment = Deployment(job, order, last)
         return order.extend(deployment, deployment.work())
 
-    needs = gates.gate("storage").needs
-    return run(scoped, title, plan, allow=allow, confirm=confirm, test=test, needs=needs)
+    return run(
+        _sending(master, document),
+        order.title,
+        plan,
+        allow=allow,
+        confirm=confirm,
+        test=test,
+        needs=gates.gate("storage").needs,
+        scope=scope_of(order.vms),
+    )
 
 
-def _checked(order: Order, last: Document, document: Document) -> ClusterSpec:
-    """Return the deployed cluster; raise Refused if the VMs need more than their own steps."""
+def _sending(master: Master, document: Document) -> Master:
+    """Return ``master`` with a ``document`` that it sends to the nodes, which are as deployed."""
+    minions = frozenset(node.minion_id for node in load(document).nodes)
+    keys = Keys.of_master(master.opts)
+    fallback = Fallback("a deployment of single VMs applies no states", minions, keys)
+    return replace(master, pillar={**master.pillar, DOCUMENT: document}, fallback=fallback)
+
+
+def _as_deployed(master: Master, order: Order, last: LastDocument, *, test: bool) -> LastDocument:
+    """Return ``last``; with the document of a killed deployment, if that has changed the cluster.
+
+    Otherwise its changes would count as drift, and hold up the commands for all other VMs.
+    """
+    if last.begun is None:
+        return last
+    old, new = scope.entries(last.document), scope.entries(last.begun)
+    vms = tuple(vm for vm in old | new if old.get(vm) != new.get(vm))
+    if {*vms} <= {*order.vms}:
+        return last
+    sending, needs = _sending(master, last.begun), gates.gate("storage").needs
+    job = Job.begin(sending, order.title, test=test, needs=needs, scope=scope_of(order.vms))
+    killed = Deployment(job, Order(vms, last.begun, order.command), last)
+    return replace(last, document=last.begun) if killed.has_reached_cluster() else last
+
+
+def _check_alone(order: Order, last: Document, document: Document) -> None:
+    """Raise Refused if the VMs need more than their own steps."""
     order.refuse(list(scope.edits_naming(last, order.draft, order.vms)))
     try:
         before, after = load(last), load(document)
@@ -139,16 +177,15 @@ def _checked(order: Order, last: Document, document: Document) -> ClusterSpec:
             *scope.needs_of_hosts(before, after, order.vms),
         ]
     )
-    return before
 
 
 @dataclass
 class Deployment:
-    """One run for an ``order``. ``earlier`` is the master with the last deployed document."""
+    """One run for an ``order``. It builds on the ``last`` deployed document."""
 
     job: Job
     order: Order
-    earlier: Master
+    last: LastDocument
     answers: Mapping[str, NodePlans] = field(default_factory=dict)
 
     def work(self) -> Work:
@@ -156,12 +193,10 @@ class Deployment:
         job, vms = self.job, self.order.vms
         job.leave_out(job.snapshot.out_of_service)
         refuse(job.problems("storage"))
-        own = [entry for vm, entry in scope.entries(self.order.draft).items() if vm in vms]
-        has_secrets = any(REFERENCE in text for text in texts_in(own))
-        self.answers = job.ask_each(self._nodes, on_node.plan_steps, self._request, has_secrets)
+        self._ask_for_plans(self._nodes)
         todo = Plan.joined(map(self._plan, self._steps))
         self._check(todo)
-        last = self.earlier.document(None)
+        last = self.last.document
         notes = [note for answer in self.answers.values() for note in answer.notes]
         if edits := scope.other_edits(last, self.order.draft, vms):
             notes.append(f"not deployed by this: {some(edits, _MOST)} (hint: salt-run kvmha.plan)")
@@ -174,7 +209,8 @@ class Deployment:
             if after and not before
         )
         reused = (f"{vm} reuses its existing disks" for vm in self.reused)
-        steps = [*self._changing_steps(), JobStep(Plan(), self._record)]
+        beginning = partial(deployed.note_beginning, job.master, self.last, vms)
+        steps = [JobStep(Plan(), beginning), *self._changing_steps(), JobStep(Plan(), self._record)]
         return Work(
             [*steps, JobStep(Plan(), partial(self._wait, todo))],
             confirm=",".join(vms) if todo.disruption > Disruption.RELOAD else "",
@@ -186,6 +222,18 @@ class Deployment:
             closing=lambda: [*self._states(), *notes],
             named=vms,
         )
+
+    def has_reached_cluster(self) -> bool:
+        """Return True if the shared filesystem and the CIB need no change for the VMs."""
+        self.job.leave_out(self.job.snapshot.out_of_service)
+        self._ask_for_plans([leader := self._request.leader])
+        plans = self.answers[leader].plans
+        return all(it.id in plans and not plans[it.id] for it in self._steps if it.is_once)
+
+    def _ask_for_plans(self, nodes: Sequence[str]) -> None:
+        own = [it for vm, it in scope.entries(self.order.draft).items() if vm in self.order.vms]
+        has_secrets = any(REFERENCE in text for text in texts_in(own))
+        self.answers = self.job.ask_each(nodes, on_node.plan_steps, self._request, has_secrets)
 
     @property
     def reused(self) -> tuple[str, ...]:
@@ -210,7 +258,7 @@ class Deployment:
         """The steps of the table that these VMs can need, in its order."""
         cluster, vms = self.job.cluster, self.order.vms
         ids = {node_steps.LABELLED, node_steps.VMS_RUN, *_HOST_COPIES}
-        if scope.may_need_packages(self.earlier.cluster(None)[1], cluster, vms):
+        if scope.may_need_packages(load(self.last.document), cluster, vms):
             ids.add(node_steps.PACKAGES.id)
         listed = [
             step
@@ -235,7 +283,8 @@ class Deployment:
         able = [it.name for it in job.snapshot.nodes if all(map(it.has_mounted, mounts))]
         leader = job.leader(without=job.master.run.out, preferring=job.hosts(vms) or able)
         new = tuple(vm.name for vm in own if vm.resource not in self._resources)
-        return Request(vms, tuple(step.id for step in self._steps), leader, self._leaving, new)
+        ids = tuple(step.id for step in self._steps)
+        return Request(vms, ids, leader, self._leaving, new, self.last.unfinished)
 
     def _pending(self, step: NodeStep) -> dict[str, Plan]:
         return {node: it for node, own in self.answers.items() if (it := own.plans.get(step.id))}
@@ -288,7 +337,8 @@ class Deployment:
         changes = self.answers[leader].plans[step].changes
         if not (others := [it for it in changes if _vm_in(it, names) not in self.order.vms]):
             return []
-        nodes = Nodes.of(self.earlier, *self.earlier.cluster(None))
+        earlier = _sending(self.job.master, self.last.document)
+        nodes = Nodes.of(earlier, *earlier.cluster(None))
         answer = nodes.ask(leader, on_node.plan_steps, Request((), (step,), leader))
         due = answer.plans[step].changes if step in answer.plans else others
         return [f"the cluster needs another change: {it.text()}" for it in others if it in due]
@@ -354,11 +404,12 @@ class Deployment:
         self.job.ask_each(nodes, on_node.record_hardware)
 
     def _record(self) -> Plan:
-        """Take a backup, and record the document. Pacemaker starts the VMs meanwhile."""
+        """Take a backup, record the document, and make way. Pacemaker starts the VMs meanwhile."""
         gaps = around_change(
             self.job.master, f"after a deployment of {some(self.order.vms, _MOST)}"
         )
         deployed.note_deployment(self.job.master)
+        lock.keep_only_vms()
         return gaps
 
     def _wait(self, todo: Plan) -> None:

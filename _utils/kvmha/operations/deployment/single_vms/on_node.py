@@ -39,7 +39,8 @@ class Request:
     """The ``vms`` of a deployment, and the IDs of the ``steps`` to plan or apply.
 
     Only the ``leader`` takes the steps that run once. The VMs that are ``leaving`` are not in the
-    document, and count as absent. Those that are ``new`` have no resource yet.
+    document, and count as absent. Those that are ``new`` have no resource yet. The hosts' copies
+    of the pillar may differ in the VMs of ``unfinished`` deployments.
     """
 
     vms: tuple[str, ...]
@@ -47,6 +48,7 @@ class Request:
     leader: str
     leaving: tuple[str, ...] = ()
     new: tuple[str, ...] = ()
+    unfinished: tuple[str, ...] = ()
 
 
 @immutable
@@ -192,9 +194,10 @@ def _unfit(here: NodeContext, own: ClusterSpec) -> Iterator[str]:
 
 def _has_other_pillar(minion: Minion, request: Request) -> bool:
     """Return True if a highstate or a failed deployment has left this host another pillar."""
-    rest = digest(without(minion.document, request.vms))
+    vms = (*request.vms, *request.unfinished)
+    rest = digest(without(minion.document, vms))
     copies = (
         records.parse_cache(kind, files.read(timer.config), timer.config)
         for timer, kind in ((TIMER, Settings), (METRICS, MetricsSettings))
     )
-    return any(it and digest(without(it.spec, request.vms)) != rest for it in copies)
+    return any(it and digest(without(it.spec, vms)) != rest for it in copies)

@@ -28,6 +28,7 @@ from kvmha.operations.deployment.single_vms.on_master import (
     Order,
     deploy,
     minion_argument,
+    scope_of,
 )
 from kvmha.operations.deployment.single_vms.scope import Document, entries
 from kvmha.operations.deployment.vm_entries import desired
@@ -101,7 +102,7 @@ class VmFile:
             text = "the pillar has vm_commands: false, so commands do not change its VMs"
             raise Refused(text, hint=f"edit the pillar, then run {self.deploy_command}")
         if not test:
-            lock.acquire(self.master, self.cluster, f"an edit of {self.vm}")
+            lock.acquire(self.master, self.cluster, f"an edit of {self.vm}", scope_of([self.vm]))
 
     @property
     def deploy_command(self) -> str:

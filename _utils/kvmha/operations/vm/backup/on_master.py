@@ -17,6 +17,7 @@ from kvmha.jobs.job import Job
 from kvmha.jobs.nodes import Nodes, Wait, required
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.jobs.selection import selected
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.stack.node_calls import vms_named
@@ -39,6 +40,7 @@ def apply(
         test=test,
         needs=BASIC,
         focus=focus,
+        scope=Scope(tuple(vms)),
     )
 
 
@@ -94,6 +96,7 @@ def delete(
         test=test,
         needs=BASIC,
         focus=Focus(any_node=True),
+        scope=Scope((vm,)),
     )
 
 

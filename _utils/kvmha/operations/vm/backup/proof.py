@@ -12,6 +12,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.stack.node_calls import vm_named
 from kvmha.stack.vm_backup.proof import proof
@@ -32,6 +33,7 @@ def apply(
         needs=BASIC,
         focus=Focus(any_node=bool(node)),  # else the least loaded of all members
         node=node,
+        scope=Scope((vm,)),
     )
 
 

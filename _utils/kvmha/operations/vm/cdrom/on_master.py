@@ -12,6 +12,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, preview, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.cdrom import on_node
 from kvmha.operations.vm.migration.starts import failing_restarts
@@ -48,6 +49,7 @@ def apply(
         test=test or not (iso or eject or boot),
         needs=BASIC,
         focus=Focus((vm,)).asking(on_node.plan, vm, medium),
+        scope=Scope((vm,), starts=boot),
     )
 
 

@@ -12,6 +12,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.checks import on_node
 from kvmha.stack.node_calls import vms_named
@@ -23,7 +24,8 @@ def suspend(master: Master, vms: Sequence[str], duration: str, *, test: bool) ->
     vms_named(master.cluster(None)[1], vms)
     work = partial(_plan, vms=tuple(vms), seconds=_seconds(duration))
     title, focus = f"the checks of {', '.join(vms)}", Focus(tuple(vms), any_node=True)
-    return run(master, title, work, confirm="", test=test, needs=BASIC, focus=focus)
+    scope = Scope(focus.vms)
+    return run(master, title, work, confirm="", test=test, needs=BASIC, focus=focus, scope=scope)
 
 
 def _seconds(duration: str) -> int:

@@ -11,6 +11,7 @@ from kvmha.core.plan import DEPLOY, Action, Change, Plan
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.clone import on_node
 from kvmha.operations.vm.clone.on_node import Request
@@ -30,7 +31,8 @@ def apply(
     require_name(request.to)
     entry: dict[str, Any] = {}
     work = partial(_plan, request=request, entry=entry, is_saved=is_saved)
-    done = run(master, f"the clone of {request.vm}", work, confirm="", test=test, needs=BASIC)
+    title, scope = f"the clone of {request.vm}", Scope((request.vm, request.to))
+    done = run(master, title, work, confirm="", test=test, needs=BASIC, scope=scope)
     return done | {"entry": entry}
 
 

@@ -9,9 +9,11 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
+from kvmha.jobs import lock
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
@@ -34,7 +36,16 @@ def apply(
     work, title = partial(_plan, vms=vms), f"the deletion of {', '.join(vms)}"
     allow = {"data_loss": list(vms)} if test else allow  # every preview would be refused
     needs = gates.gate("storage").needs
-    return run(master, title, work, allow=allow, confirm=confirm, test=test, needs=needs)
+    return run(
+        master,
+        title,
+        work,
+        allow=allow,
+        confirm=confirm,
+        test=test,
+        needs=needs,
+        scope=Scope(tuple(vms)),
+    )
 
 
 def _check(job: Job, vms: Sequence[str]) -> None:
@@ -95,8 +106,9 @@ def delete_now(job: Job, vm: str) -> Plan:
 
 
 def _note_deletion(job: Job, vm: str) -> None:
-    times = deleted(job.master, job.cluster) | {vm: float(job.master.world.now())}
-    job.master.keep(job.cluster, _DELETED, times)
+    with lock.rewriting(job.master, job.cluster):
+        times = deleted(job.master, job.cluster) | {vm: float(job.master.world.now())}
+        job.master.keep(job.cluster, _DELETED, times)
 
 
 def deleted(master: Master, cluster: ClusterSpec) -> dict[str, float]:

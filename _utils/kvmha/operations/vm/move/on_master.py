@@ -13,6 +13,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.model.cluster import ClusterSpec
 from kvmha.observing.facts.aspects import BASIC, Aspect, Tasks
 from kvmha.operations.vm.migration.on_master import failing_moves
@@ -47,6 +48,7 @@ def apply(
         node=to or "?",
         needs=BASIC,
         focus=focus,
+        scope=Scope(tuple(vms), rearranges=True),
     )
 
 

@@ -18,7 +18,7 @@ from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
-from kvmha.stack.resources import placement, retries
+from kvmha.stack.resources import placement, retries, shortage
 from kvmha.stack.resources.transition import migrations as transition_migrations
 from kvmha.stack.resources.transition import simulation, steering
 from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
@@ -77,7 +77,10 @@ def _propose(here: NodeContext, vms: tuple[str, ...], to: str, base: str) -> Pro
             changes.append(Change(Action.RUN, f"vm:{vm}", None, text))
         elif is_begun or (resource, to) in history.pins(root):
             changes.append(Change(Action.RUN, f"vm:{vm}", None, "end its interrupted move"))
-    return proposal.priced(changes) if changes else replace(proposal, new=base, expected=())
+    if not changes:
+        return replace(proposal, new=base, expected=())
+    shortage.refuse_competing(here.runner, base, proposal)
+    return proposal.priced(changes)
 
 
 def _cause(here: NodeContext, vm: str, to: str) -> str:

@@ -12,6 +12,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC, Aspect
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.power import resume
@@ -34,7 +35,15 @@ def stop(
     focus = Focus(tuple(vms), any_node=True).asking(vm_power.plan_stop, tuple(vms), force)
     title = f"the stop of {', '.join(vms)}"
     return run(
-        master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC, focus=focus
+        master,
+        title,
+        work,
+        confirm=confirm,
+        allow=allow,
+        test=test,
+        needs=BASIC,
+        focus=focus,
+        scope=Scope(tuple(vms)),
     )
 
 
@@ -76,7 +85,15 @@ def start(
     focus = Focus(tuple(vms), any_node=True).asking(vm_power.plan_start, tuple(vms))
     title = f"the start of {', '.join(vms)}"
     return run(
-        master, title, work, confirm=confirm, allow=allow, test=test, needs=BASIC, focus=focus
+        master,
+        title,
+        work,
+        confirm=confirm,
+        allow=allow,
+        test=test,
+        needs=BASIC,
+        focus=focus,
+        scope=Scope(tuple(vms), starts=True),
     )
 
 

@@ -13,6 +13,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, preview, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.migration.starts import failing_restarts
 from kvmha.operations.vm.restart.on_node import longest, plan_restart, restart
@@ -52,6 +53,7 @@ def apply(
         window=window,
         needs=BASIC,
         focus=focus,
+        scope=Scope(tuple(vms), starts=True, rearranges=bool(to)),
     )
 
 

@@ -82,6 +82,9 @@ def plan(runner: Runner, vm: str, to: str = "", *, force: bool = False) -> Plan:
         raise Refused(f"{vm} runs on {' and '.join(hosts) or 'no node'}", hint=why)
     target = to or hosts[0]
     stopping, starting, afterwards = _simulate_phases(runner, base, resource, target)
+    if _interrupted(stopping) - {resource}:  # perhaps by other commands
+        anyway = crm_simulate.actions(simulation.simulate(runner, base))
+        stopping = consequences.compare((item.action for item in stopping), anyway)
     if resource not in _interrupted(stopping):
         raise Refused(f"Pacemaker would not stop and start {vm} now", hint=why)
     if (resource, target) not in {(item.action.resource, item.action.target) for item in starting}:
@@ -163,13 +166,12 @@ def apply(
             (target,) = todo.placement[resource][1]
             stop = partial(_stop, resource=resource, target=target, seconds=seconds)
             cut = partial(cut_power, runner, [vm] if force else (), seconds)
-            edit = plain(runner, f"stop {vm}", stop, resource)
+            edit = plain(runner, f"stop {vm}", stop, resource, is_task=True)
             stopped = transition(runner, edit, approved, tell, meanwhile=cut)
         while_stopped()
     finally:
-        edit = plain(
-            runner, f"start {vm}", partial(steering.let_start, resource=resource), resource
-        )
+        start = partial(steering.let_start, resource=resource)
+        edit = plain(runner, f"start {vm}", start, resource, is_task=True)
         started = transition(runner, edit, approved, tell)
     why = f"salt-run kvmha.explain {vm}"
     if stopped and stopped.placement[resource][1]:

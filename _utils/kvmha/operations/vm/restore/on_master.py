@@ -13,6 +13,7 @@ from kvmha.core.plan import DEPLOY, Action, Plan
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, command_line, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.restore import on_node
 from kvmha.operations.vm.restore.survey import Request
@@ -34,7 +35,16 @@ def apply(
     entry: dict[str, Any] = {}
     work, title = partial(_plan, request=request, entry=entry), f"the restore of {request.name}"
     allow = {"data_loss": [request.name]} if test else allow  # every preview would be refused
-    done = run(master, title, work, allow=allow, confirm=confirm, test=test, needs=BASIC)
+    done = run(
+        master,
+        title,
+        work,
+        allow=allow,
+        confirm=confirm,
+        test=test,
+        needs=BASIC,
+        scope=Scope((request.name,)),
+    )
     return done | {"entry": entry}
 
 

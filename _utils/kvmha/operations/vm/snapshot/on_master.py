@@ -15,6 +15,7 @@ from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.snapshot import on_node
 from kvmha.stack.node_calls import vm_named
@@ -45,6 +46,7 @@ def create(
         _plan_creation,
         needs=BASIC,
         focus=focus,
+        scope=Scope((vm,)),
         confirm="",
         test=test,
     )
@@ -71,6 +73,7 @@ def delete(
         _plan_deletion,
         needs=BASIC,
         focus=focus,
+        scope=Scope((vm,)),
         confirm=confirm,
         test=test,
     )
@@ -103,6 +106,7 @@ def revert(
         _plan_revert,
         needs=BASIC,
         focus=focus,
+        scope=Scope((vm,), rearranges=True),  # no other VM may take its memory meanwhile
         allow=allow,
         confirm=confirm,
         test=test,
