@@ -33,10 +33,11 @@ def with_vms_of(deployed: Document, draft: Document, vms: Collection[str]) -> Do
     if without(deployed, vms) == without(draft, vms):
         return draft
     old, new = entries(deployed), entries(draft)
-    listed = [
-        new[name] if name in vms else old[name] for name in old if name in new or name not in vms
-    ]
-    listed += [new[name] for name in new if name in vms and name not in old]
+    names, drafted = [name for name in old if name in new or name not in vms], [*new]
+    for added in (name for name in new if name in vms and name not in old):
+        later = drafted[drafted.index(added) :]  # in another order, the digest would differ
+        names.insert(next((names.index(it) for it in later if it in names), len(names)), added)
+    listed = [new[name] if name in vms else old[name] for name in names]
     kept = {key: value for key, value in deployed.items() if key not in _PERMISSIONS}
     permissions = {key: draft[key] for key in _PERMISSIONS if key in draft}
     return OwnDocument(kept | permissions | {"vms": listed})
