@@ -1334,6 +1334,12 @@ kvmha:
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
       $help: Time for a node's programs and disks to respond to a health check. Raise it if busy hosts
         report 'cannot check'. For example 5s.
+    queue:
+      $name: Queue
+      $type: text
+      $default: 900s
+      $match: (\d+(\.\d+)? *(ms|s|min|h))?
+      $help: Time that a command waits for other commands, before it is refused. For example 15min.
     membership:
       $name: Membership
       $type: text

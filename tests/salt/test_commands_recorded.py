@@ -8,6 +8,7 @@ import os
 import runpy
 import signal
 import subprocess
+from contextlib import contextmanager
 
 import pytest
 from cryptography.hazmat.primitives import serialization
@@ -15,7 +16,6 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kvmha.core import files, read_only
 from kvmha.core.errors import KvmhaError
-from kvmha.core.wait import eventually
 from kvmha.jobs.on_node import receive
 from kvmha.jobs.salt_adapter import commands
 from kvmha.jobs.salt_adapter.caller import for_master
@@ -130,19 +130,42 @@ def test_the_caller_of_an_orchestration_does_not_own_the_masters_files(tmp_path,
     assert (tmp_path / "kvmha/alpha/ssh.json").stat().st_uid == os.geteuid()
 
 
+@contextmanager
+def hanging(salt, *command):
+    """Keep ``command`` stopped once it has its lock, and kill it at the end of the block."""
+    pipes = {"stderr": subprocess.PIPE, "stdout": subprocess.DEVNULL, "text": True}
+    with subprocess.Popen(salt.argv(*command), **pipes) as process:
+        try:
+            assert any("checking the cluster" in line for line in process.stderr)
+            process.send_signal(signal.SIGSTOP)
+            yield process
+        finally:
+            process.kill()
+
+
+@pytest.mark.slow
+def test_on_a_real_master_only_the_commands_that_must_wait_do(salt):
+    pipes = {"stderr": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    with hanging(salt, "salt-run", "kvmha.stop_vm", "web1", "confirm=web1") as first:
+        other = salt.run("salt-run", "kvmha.delete_disks", "old1", "confirm=old1")
+        assert "checking the cluster" in other.stderr and "waiting for the stop" not in other.stderr
+        with subprocess.Popen(salt.argv("salt-run", "kvmha.deploy"), **pipes) as second:
+            try:
+                line = next(line for line in second.stderr if "waiting for" in line)
+                assert "the stop of web1 since" in line and f"(PID {first.pid})" in line
+                first.kill()
+                assert "is busy with" not in second.communicate(timeout=600)[0]
+            finally:
+                second.kill()
+
+
 @pytest.mark.slow
 def test_a_real_master_records_user_job_and_outcome(salt, monkeypatch):
     monkeypatch.setenv("SUDO_USER", "alice")
-    holder = salt.folder / "cache/kvmha/alpha.job"
-    holder.unlink(missing_ok=True)
     stop = ("salt-run", "kvmha.stop_vm", "web1", "confirm=web1")
-    with subprocess.Popen(salt.argv(*stop)) as first:
-        try:
-            eventually(lambda: "" if holder.exists() else "no lock", timeout=300, interval=0.05)
-            first.send_signal(signal.SIGSTOP)
-            salt.run("salt-run", "state.orchestrate", "kvmha")
-        finally:
-            first.kill()
+    with hanging(salt, *stop):
+        impatient = "pillar={kvmha: {deadlines: {queue: 1s}}}"
+        salt.run("salt-run", "state.orchestrate", "kvmha", impatient)
     salt.run(*stop)
     answer = json.loads(salt.run("salt-run", "kvmha.history", "--out=json").stdout)
     killed, refused, again = entries = answer["entries"][-3:]

@@ -7,9 +7,13 @@ import shutil
 from pathlib import Path
 
 import pytest
+import yaml
 
 from kvmha.jobs.deployed import note_deployment
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.operations.vm.snapshot.on_node import listed
+from kvmha.stack import node_calls
+from kvmha.stack.pillar.document import DIFFERS, digest_for
 from tests.salt import live
 
 pytestmark = pytest.mark.slow
@@ -69,3 +73,16 @@ def test_nodes_answer_although_the_pillar_does_not_render(salt, pillar_file, top
     (warning,) = data["warnings"]
     assert f"Salt cannot read {pillar_file}:3:11" in warning
     assert "Rendering" not in shown.stdout and "hunter2" not in shown.stdout + shown.stderr
+
+
+def test_a_node_accepts_a_pillar_that_differs_only_in_other_vms(salt, pillar_file):
+    document = yaml.safe_load(pillar_file.read_text())["kvmha"]
+    web1, *others = document["vms"]
+
+    def answer(vms):
+        spec = digest_for(document | {"vms": vms}, ["web1"])
+        step = node_calls.request(listed)[1]["name"]
+        return str(salt.call("ha-host1", "kvmha_job.look", step, spec=spec))
+
+    assert DIFFERS not in answer([web1, *others, {"name": "deleted-meanwhile"}])
+    assert DIFFERS in answer([web1 | {"vcpus": 7}, *others])

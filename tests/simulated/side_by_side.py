@@ -20,7 +20,8 @@ from tests.simulated.master_commands import Outcome
 from tests.simulated.scenario_player import Site
 from tests.simulated.simulated_world import SimulatedWorld
 
-_GOES_ON, _KILLED = "goes on", "killed"
+_CALLS, _PAUSES, _KILLED = "calls", "pauses", "killed"
+_WEIGHTS = {_CALLS: 20, _PAUSES: 1}  # most turns of a process that waits would be in vain
 
 
 @dataclass
@@ -30,11 +31,11 @@ class _World(SimulatedWorld):
     pipe: Any = None
 
     def cmd(self, minions: list[str], function: str, kwargs: dict[str, Any]) -> Replies:
-        self._let_others_run()
+        self._let_others_run(_CALLS)
         return super().cmd(minions, function, kwargs)
 
     def pause(self, seconds: float) -> None:
-        self._let_others_run()
+        self._let_others_run(_PAUSES)
         super().pause(seconds)
 
     def log_backups(self) -> None:
@@ -49,10 +50,10 @@ class _World(SimulatedWorld):
     def hand_back(self, state: object) -> None:
         self.pipe.send((state, len(self.steps), self.cluster, self.pillars))
 
-    def _let_others_run(self) -> None:
+    def _let_others_run(self, state: str) -> None:
         if self.records() != self._records:
             self._step("the master has written a record")
-        self.hand_back(_GOES_ON)
+        self.hand_back(state)
         self.take_cluster()
 
     def _stop_if_killed(self) -> None:
@@ -65,12 +66,12 @@ class _World(SimulatedWorld):
 class Together:
     """The ``outcomes`` of the commands that were not killed, and each command's ``steps``.
 
-    ``order`` has a command for each step that any has made.
+    ``callers`` has the command of each call to the nodes, in their order.
     """
 
     outcomes: dict[str, Outcome] = field(default_factory=dict)
     steps: dict[str, int] = field(default_factory=dict)
-    order: list[str] = field(default_factory=list)
+    callers: list[str] = field(default_factory=list)
 
     @property
     def problems(self) -> dict[str, str]:
@@ -83,7 +84,7 @@ def together(
 ) -> Together:
     """Type ``commands`` at once. Each is killed after its own step number ``kill_after``."""
     context, chance, done = multiprocessing.get_context("fork"), random.Random(seed), Together()
-    processes, pipes = {}, {}
+    processes, pipes, weights = {}, {}, dict.fromkeys(commands, _WEIGHTS[_CALLS])
     try:
         for command in commands:
             pipes[command], theirs = context.Pipe()
@@ -93,12 +94,14 @@ def together(
             processes[command].start()
             theirs.close()
         while pipes:
-            command = chance.choice(list(pipes))
+            (command,) = chance.choices([*pipes], [weights[it] for it in pipes])
             pipes[command].send((site.cluster, site.pillars))
             state, steps, site.cluster, site.pillars = pipes[command].recv()
-            done.order += [command] * (steps - done.steps.get(command, 0))
+            weights[command] = _WEIGHTS.get(str(state), 0)
+            if state == _CALLS:
+                done.callers.append(command)
             done.steps[command] = steps
-            if state != _GOES_ON:
+            if not weights[command]:
                 processes[command].join()
                 pipes.pop(command).close()
             if isinstance(state, Outcome):

@@ -14,11 +14,13 @@ from kvmha.jobs.attendant import Attendant
 from kvmha.jobs.deployed import last_document
 from kvmha.operations.deployment.single_vms.scope import entries
 from kvmha.stack.pacemaker.cib import document as cib
-from kvmha.stack.pacemaker.cib import settings
+from kvmha.stack.pacemaker.cib import merge, room, settings
+from kvmha.stack.pillar import load
+from kvmha.stack.resources import desired
 from kvmha.stack.resources.transition import steering
 from kvmha.stack.vm_power import primitive
+from tests.simulated import simulated_world
 from tests.simulated.side_by_side import together
-from tests.simulated.simulated_node import Node
 from tests.simulated.simulated_vm_deployments import own_copy
 from tests.simulated.simulated_world import Killed, Minion
 
@@ -109,7 +111,7 @@ def test_ten_commands_at_once_all_succeed(site, seed):
     assert done.problems == {}
     assert_ten_are_done(site, target)
     assert site.cluster.stopped.count("again") == 1
-    assert len(list(itertools.groupby(done.order))) > len(TEN), "they ran one after the other"
+    assert len(list(itertools.groupby(done.callers))) > len(TEN), "they ran one after the other"
     assert max(done.steps.values()) <= MOST_STEPS
 
 
@@ -138,14 +140,13 @@ def test_a_killed_deployment_holds_up_no_other_vm(deployed, command):
         assert_all_agree(site)
 
 
-def test_a_deployment_of_the_cluster_runs_alone_between_commands_for_vms(site):
-    host = min(site.cluster.hosts.keys() - {hosts(site)["db1"]})
-    maintenance = f"maintenance {host} confirm={host} allow=resource_restart"
-    others = [CREATE, "snapshot_vm web1 before", "stop_vm up confirm=up", CHANGE]
-    done = together(site, [maintenance, *others], seed=3)
+def test_a_command_for_the_cluster_runs_alone_between_commands_for_vms(site):
+    whole = "network_work confirm=alpha"
+    others = [CREATE, "snapshot_vm web1 before", "stop_vm up confirm=up", "start_vm down"]
+    done = together(site, [whole, *others], seed=3)
     assert done.problems == {}
-    assert [command for command, _ in itertools.groupby(done.order)].count(maintenance) == 1
-    assert host not in hosts(site).values()
+    assert [command for command, _ in itertools.groupby(done.callers)].count(whole) == 1
+    assert whole not in (done.callers[0], done.callers[-1]), "choose another seed"
 
 
 def test_a_question_survives_the_deployment_of_another_vm(site):
@@ -180,21 +181,25 @@ def test_a_job_locks_the_other_vms_that_it_stops(site_with, monkeypatch):
 
 @pytest.mark.parametrize(
     ("killed", "waits"),
-    [("snapshot_vm web1 first", True), ("snapshot_vm db1 first", False), ("rotate_key", True)],
+    [
+        ("snapshot_vm web1 first", True),
+        ("snapshot_vm db1 first", False),
+        ("network_work confirm=alpha", True),
+    ],
 )
 def test_the_step_of_a_killed_command_holds_up_only_those_it_excludes(
     site, monkeypatch, killed, waits
 ):
     with pytest.raises(Killed):
-        site.type(f"{killed} {'confirm=alpha' * (killed == 'rotate_key')}", _killed_in_call(site))
-    real, until = Node.kvmha_observe__node, site.cluster.time + 100
+        site.type(killed, _killed_in_call(site))
+    real, until = Minion.kvmha_observe__node, site.cluster.time + 100
 
     def observe(node, **kwargs):
         is_busy = node.cluster.time < until
         return real(node, **kwargs) | {"busy": ["kvmha_job.act"] if is_busy else []}
 
-    monkeypatch.setattr(Node, "kvmha_observe__node", observe)
-    monkeypatch.setattr("tests.simulated.simulated_world._ANSWERS", _Forgetful())
+    monkeypatch.setattr(Minion, "kvmha_observe__node", observe)
+    monkeypatch.setitem(vars(simulated_world), "_ANSWERS", _Forgetful())
     succeeds(site, "snapshot_vm web1 second")
     assert (site.cluster.time >= until) == waits
 
@@ -225,16 +230,20 @@ class _Forgetful(dict):
 TIGHT = {
     "vm_defaults": {"type": "qemu", "memory": "480MiB", "migrate": False},
     "vm_backups": {"directory": "/mnt/nas"},
-    **{f"nodes[{number}].capacity": {"memory": "900MiB"} for number in range(3)},
-    "placement.strategy": "utilization",
 }
 MAC = "settings='{memory: 32MiB, interfaces: [{bridge: br0, mac: \"52:54:00:00:00:07\"}]}'"
 
 
 @pytest.fixture(scope="module")
-def tight(site_with):
+def tight(site_with, changed):
     """Return a cluster with memory for one more big VM."""
-    return deployed_with(site_with, TIGHT, "create_vm big1 disk=1MiB", "create_vm big2 disk=1MiB")
+    site = deployed_with(site_with, TIGHT)
+    edit_cib(site, lambda root: [room.record(it, 900) for it in root.find("configuration/nodes")])
+    site.document = changed(site.document, {"placement.strategy": "utilization"})
+    wanted = desired.build(load(site.document), "external/sbd")
+    site.cluster.cib = merge.edit(site.cluster.cib, wanted)[0]
+    succeeds(site, "deploy", "create_vm big1 disk=1MiB", "create_vm big2 disk=1MiB")
+    return site
 
 
 def test_of_ten_that_compete_one_wins_each_thing(tight, monkeypatch):

@@ -191,10 +191,10 @@ def _planned(
         todo = preview(work.steps)
         moved = (name for name, (old, new) in todo.placement.items() if old and new and old != new)
         disturbed = {*scope.vms, *todo.interrupted, *map(vm_name_of, filter(is_vm_resource, moved))}
-        scope = replace(scope, vms=tuple(sorted(disturbed)))
-        if test or lock.covers(scope):
-            return job, work, scope
-        master.run.out = out
+        wider = replace(scope, vms=tuple(sorted(disturbed)))
+        if test or disturbed == {*scope.vms} or lock.covers(wider):
+            return job, work, wider
+        scope, master.run.out = wider, out
 
 
 def _perform_work(job: Job, work: Work) -> Plan:
