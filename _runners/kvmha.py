@@ -176,15 +176,16 @@ def _orchestrate(sls: str, pillar: dict[str, Any], minion: str) -> Any:
     def document(master: Master) -> dict[str, Any]:
         # Salt renders the pillar before its first state, which would be too early for a wait.
         if sls == "kvmha" and "kvmha" not in pillar and master.document(None):
-            lock.acquire(master, master.cluster(None)[1], "a deployment")
+            cluster = master.cluster(None)[1]
+            with commands.checking():
+                lock.acquire(master, cluster, "a deployment")
         return master.document_of_run()
 
     load = partial(master_of, __opts__, pillar, minion)
     reminders = progress.reminders(is_quiet=bool(__opts__.get("quiet")))
     with progress.shown() as is_shown, _show_progress(is_shown), reminders:
         try:
-            with commands.checking():
-                own = with_current_pillar(__opts__, load, document)
+            own = with_current_pillar(__opts__, load, document)
         except KvmhaError as error:
             return [str(error)]
         else:
