@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import time
+from datetime import datetime
 
 import pytest
 
@@ -162,6 +163,14 @@ def test_a_question_survives_the_deployment_of_another_vm(site):
         succeeds(site, "delete_vm app2")
     assert len(questions) == 1 and "app2" not in hosts(site) and "new1" in hosts(site)
     assert_all_agree(site)
+
+
+def test_a_restart_does_not_wait_past_its_window(site_with, monkeypatch):
+    site = site_with()
+    hour = datetime.fromtimestamp(site.world().now()).hour
+    monkeypatch.setattr(lock, "_await_turn", lambda master, *_: master.world.pause(4 * 3600))
+    outcome = site.type(f"restart_vm db1 confirm=db1 window={hour:02}:00-{(hour + 3) % 24:02}:00")
+    assert "no longer fits into the window" in outcome.problems[0] and not site.cluster.stopped
 
 
 def test_a_job_locks_the_other_vms_that_it_stops(site_with, monkeypatch):

@@ -112,7 +112,7 @@ def test_the_work_of_a_killed_run_on_a_slow_node_is_not_raced(site_with, monkeyp
     site, observe, looks = site_with(), Minion.readers__observe, []
     slow = host_of(site, "web1")
     with pytest.raises(Killed):
-        site.type("snapshot_vm web1 first", site.world(kill_after=1))
+        site.type("network_work confirm=alpha", site.world(kill_after=1))
 
     def busy_at_first(node, aspects, **_):
         looks.append(node.host.name)
@@ -146,7 +146,7 @@ def test_a_busy_member_that_falls_silent_is_not_idle(site_with, monkeypatch, die
             world.lag[SPARE] = NEVER
             if dies:
                 site.fault("power_off", SPARE)
-        return {"minion": MinionState(("kvmha_job.act",))}
+        return {"minion": MinionState(("state.sls",))}
 
     observing(monkeypatch, SPARE, busy_then_silent)
     monkeypatch.setattr("kvmha.stack.resources.migration_time.to_settle", lambda _: 60)

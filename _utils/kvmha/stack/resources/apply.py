@@ -21,7 +21,7 @@ from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE, query, require_cib
 from kvmha.stack.resources import shortage
 from kvmha.stack.resources.agents import switch
 from kvmha.stack.resources.domain_names import refuse_second
-from kvmha.stack.resources.transition import outcome, simulation
+from kvmha.stack.resources.transition import competition, outcome, simulation
 from kvmha.stack.resources.transition.impact import with_impact
 from kvmha.stack.resources.transition.proposal import Approval, Proposal, allowing
 from kvmha.stack.resources.transition.transition import TRIES, transition
@@ -225,7 +225,7 @@ class _Edit:
             proposal = with_impact(self.runner, plan, base, new, owners)
             if self.desired.by_memory:
                 shortage.refuse(base, proposal, self.desired.aside)
-                shortage.refuse_competing(self.runner, base, proposal, self.desired.aside)
+                competition.refuse(self.runner, base, proposal, self.desired.aside)
             return proposal
         return Proposal(edited.text, plan)
 
