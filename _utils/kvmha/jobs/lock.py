@@ -10,7 +10,7 @@ from __future__ import annotations
 import fcntl
 import os
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import BinaryIO
@@ -118,9 +118,10 @@ def holder(master: Master, cluster: ClusterSpec) -> str:
 
 @contextmanager
 def rewriting(master: Master, cluster: ClusterSpec) -> Iterator[None]:
-    """Keep others out of a short block that rewrites a record of all VMs. Needs ``acquire``."""
+    """Keep others out of a short block that rewrites a record of all VMs."""
     path = _path(master, cluster)
-    with _counter(path, _held[path].stream):
+    opened = nullcontext(_held[path].stream) if path in _held else files.opened(path, "append")
+    with opened as stream, _counter(path, stream):
         yield
 
 
