@@ -45,8 +45,8 @@ WITH_IO = {
     "operations/storage": "filesystem_check filesystem_removal",
     "stack/pillar": "origins pillar_files renewal",
     "stack/resources": """
-        agent_install agent_switch agent_types apply deactivation domain_names removal retry_status
-        room standby ties
+        agent_install agent_switch agent_types apply competition deactivation domain_names removal
+        retry_status room standby ties
     """,
 }
 ROLES = {"desired", "format", "validate"}

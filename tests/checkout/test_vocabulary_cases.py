@@ -33,6 +33,7 @@ EXCEPTIONS = {
     "Consent.adopt": "tests/contract/stack/disks/test_whose_disk.py needs real disks",
     "Deadlines.packages": "tests/long/test_maintenance_live.py needs an update that hangs",
     "Deadlines.reboot": "tests/long/test_maintenance_live.py needs a host that reboots",
+    "Deadlines.queue": "tests/unit/jobs/test_lock.py needs a second process",
     "Monitor.reboot_timeout": "tests/unit/stack/vms/domain/test_desired_monitor.py has its pillars",
     "Sbd.watchdog_device": "tests/contract/stack/fencing/test_sbd_node.py needs a real device",
     "Time.max_skew": (

@@ -165,6 +165,18 @@ def test_a_question_survives_the_deployment_of_another_vm(site):
     assert_all_agree(site)
 
 
+def test_a_command_goes_on_when_the_file_of_another_vm_changes(site):
+    world, path = site.world(), site.folder / "vms/app1.yaml"
+    real = world.cmd
+
+    def cmd(*call):
+        path.write_text(f"{path.read_text().partition('vcpus')[0]}vcpus: 2\n")
+        return real(*call)
+
+    world.cmd = cmd
+    assert site.type("snapshot_vm web1 before", world).problems == []
+
+
 def test_a_restart_does_not_wait_past_its_window(site_with, monkeypatch):
     site = site_with()
     hour = datetime.fromtimestamp(site.world().now()).hour

@@ -22,9 +22,9 @@ from kvmha.stack.node_calls import NodeContext, acts, looks
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history, settings
-from kvmha.stack.resources import retries
+from kvmha.stack.resources import competition, retries
 from kvmha.stack.resources.migration_time import to_stop
-from kvmha.stack.resources.transition import competition, consequences, simulation
+from kvmha.stack.resources.transition import consequences, simulation
 from kvmha.stack.resources.transition.proposal import Proposal, allowing, no_worse_than
 from kvmha.stack.resources.transition.transition import transition
 from kvmha.stack.vms.domain import format as domain

@@ -18,10 +18,10 @@ from kvmha.stack.pacemaker.cib import ids
 from kvmha.stack.pacemaker.cib import merge as cib_merge
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE, query, require_cib
-from kvmha.stack.resources import shortage
+from kvmha.stack.resources import competition, shortage
 from kvmha.stack.resources.agents import switch
 from kvmha.stack.resources.domain_names import refuse_second
-from kvmha.stack.resources.transition import competition, outcome, simulation
+from kvmha.stack.resources.transition import outcome, simulation
 from kvmha.stack.resources.transition.impact import with_impact
 from kvmha.stack.resources.transition.proposal import Approval, Proposal, allowing
 from kvmha.stack.resources.transition.transition import TRIES, transition

@@ -18,9 +18,9 @@ from kvmha.stack.pacemaker import format_crm_simulate as crm_simulate
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import history
-from kvmha.stack.resources import placement, retries
-from kvmha.stack.resources.transition import competition, simulation, steering
+from kvmha.stack.resources import competition, placement, retries
 from kvmha.stack.resources.transition import migrations as transition_migrations
+from kvmha.stack.resources.transition import simulation, steering
 from kvmha.stack.resources.transition.proposal import Proposal, no_worse_than
 from kvmha.stack.resources.transition.transition import transition
 from kvmha.stack.vm_power import folders_in
