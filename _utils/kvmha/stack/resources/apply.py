@@ -18,7 +18,7 @@ from kvmha.stack.pacemaker.cib import ids
 from kvmha.stack.pacemaker.cib import merge as cib_merge
 from kvmha.stack.pacemaker.cib.document import DesiredCib
 from kvmha.stack.pacemaker.live_cib import NOT_RUNNING_HERE, query, require_cib
-from kvmha.stack.resources import shortage
+from kvmha.stack.resources import competition, shortage
 from kvmha.stack.resources.agents import switch
 from kvmha.stack.resources.domain_names import refuse_second
 from kvmha.stack.resources.transition import outcome, simulation
@@ -225,6 +225,7 @@ class _Edit:
             proposal = with_impact(self.runner, plan, base, new, owners)
             if self.desired.by_memory:
                 shortage.refuse(base, proposal, self.desired.aside)
+                competition.refuse(self.runner, base, proposal, self.desired.aside)
             return proposal
         return Proposal(edited.text, plan)
 

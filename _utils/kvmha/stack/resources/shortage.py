@@ -10,7 +10,7 @@ from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import room
 from kvmha.stack.resources.transition.proposal import Proposal
 
-_STOPPED = "resources//primitive[*/nvpair[@name='target-role'][@value='Stopped']]/@id"
+STOPPED = "resources//primitive[*/nvpair[@name='target-role'][@value='Stopped']]/@id"
 
 
 def refuse(base: str, proposal: Proposal, leaving: Collection[str]) -> None:
@@ -37,7 +37,7 @@ def refuse(base: str, proposal: Proposal, leaving: Collection[str]) -> None:
     places = {name: nodes for name, nodes in proposal.after.items() if name not in leaving}
     lines = [
         f"there would be no memory for {vm_name_of(name)}: {reason}"
-        for name in sorted(wanted.difference(leaving, after.xpath(_STOPPED)))
+        for name in sorted(wanted.difference(leaving, after.xpath(STOPPED)))
         if (reason := new.shortage(name, places, hosts))
     ]
     if lines:
