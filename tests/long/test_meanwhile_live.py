@@ -28,11 +28,11 @@ def test_an_edit_of_the_pillar_stops_the_run(story: Story) -> None:
     assert "12000" not in str(story.everywhere("cat /etc/corosync/corosync.conf"))
 
 
-def test_a_change_by_hand_is_told_and_a_second_run_is_refused(story: Story) -> None:
+def test_a_change_by_hand_is_told_and_a_second_run_waits(story: Story) -> None:
     with background(story.start("kvmha.deploy")) as process:
         story.until(lambda: PLANNED in log(story), during=process)
         story.nodes[1].run("crm_attribute --name no-quorum-policy --update stop")
-        assert "is busy with a deployment since" in run(story, "deploy", 1)
+        assert "waiting for a deployment since" in run(story, "deploy")
         assert process.wait(PATIENCE) == 0, log(story)
     assert "also applied: ha-host1: ~ cib:property/no-quorum-policy" in log(story)
 
