@@ -35,8 +35,8 @@ class Backend(Protocol):
         means that the fault can take the node down before it responds.
         """
 
-    def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
-        """Inject ``fault`` on all nodes at once; a node fails if it takes over ``seconds``."""
+    def inject_everywhere(self, fault: str, seconds: float, lead: float) -> Mapping[str, str]:
+        """Inject ``fault`` on all nodes in ``lead`` seconds; one fails if it takes ``seconds``."""
 
     def takeover(self, node: str, vms: Sequence[str]) -> Takeover:
         """Return how ``node`` was fenced after its injected death, and the first start of ``vms``.

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from kvmha.core.errors import KvmhaError
-from kvmha.model.drills import ARRAY_HANG, EVERYWHERE, DrillStep
+from kvmha.model.drills import ARRAY_HANG, EVERYWHERE, NETWORK_LOSS, DrillStep
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.observing.facts.timeline import Sample
 from kvmha.operations.drills import actions, expectations, fast_failover, invariants, timing
@@ -31,6 +31,7 @@ from kvmha.stack.corosync import quorum
 from kvmha.stack.corosync.quorum import Outcome
 
 _RESERVE = 60.0  # seconds added to a step's timeout before the dead-man timers heal
+_LEAD = 20.0  # seconds in which every node gets an order and prepares its fault
 _REMINDER = 30.0  # seconds between two lines about what a step still waits for
 
 
@@ -116,6 +117,8 @@ class Run:
         self._arm(0.0 if step.leave else limit)
         began = self._elapsed()  # a wait for the timers is no time for the fault to take effect
         action, predicted = self._apply(step, action)
+        if action and action.fault == NETWORK_LOSS:
+            began = self._elapsed()  # the nodes have waited for each other
         for outcome in predicted:
             self.backend.say(f"  predicted: {outcome_text(outcome)}")
         if action:
@@ -200,11 +203,13 @@ class Run:
         """Inject ``fault`` on all nodes; if one is late, raise KvmhaError, which ends the drill.
 
         The fault must reach all nodes at about the same time. If one node could still reach the
-        disks after the storage timeout, it could have the other nodes fenced.
+        disks after the storage timeout, it could have the other nodes fenced. A node that loses the
+        network some seconds before the others is fenced itself, so they agree on a moment.
         """
         limits = self.setting.timing
         seconds = limits.storage_loss / 2 if fault == ARRAY_HANG else limits.join
-        if problems := self.backend.inject_everywhere(EVERYWHERE[fault], seconds):
+        lead = 0.0 if fault == ARRAY_HANG else _LEAD
+        if problems := self.backend.inject_everywhere(EVERYWHERE[fault], seconds, lead):
             reasons = "; ".join(f"{node}: {why}" for node, why in problems.items())
             raise KvmhaError(
                 f"{fault} did not reach all nodes within {seconds:.0f} s: {reasons}",

@@ -9,6 +9,7 @@ from typing import Any
 from kvmha.core.errors import of_system
 from kvmha.operations.drills import fast_failover
 from kvmha.operations.drills.faults import faults
+from kvmha.operations.drills.faults.fault import AT_ONCE, Moment
 from kvmha.operations.drills.record import Takeover
 from kvmha.stack.corosync import network_marks
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
@@ -30,13 +31,25 @@ def check_fault(here: NodeContext, fault: str, arguments: Mapping[str, Any]) -> 
 
 
 @acts
-def inject(here: NodeContext, drill: str, fault: str, arguments: Mapping[str, Any]) -> float | None:
-    """Inject ``fault``; refused unless the timer of ``drill`` is armed.
+def inject(
+    here: NodeContext,
+    drill: str,
+    fault: str,
+    arguments: Mapping[str, Any],
+    moment: Moment = AT_ONCE,
+) -> float | None:
+    """Inject ``fault`` at ``moment``; refused unless the timer of ``drill`` is armed.
 
     If the fault is a sudden death, returns its time in seconds since 1970.
     """
     made = faults.inject(
-        here.runner, here.cluster, here.node, drill=drill, fault=fault, arguments=arguments
+        here.runner,
+        here.cluster,
+        here.node,
+        drill=drill,
+        fault=fault,
+        arguments=arguments,
+        moment=moment,
     )
     return made.get("dies_at")
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Concatenate, NamedTuple
@@ -13,6 +14,7 @@ from kvmha.model.drills import ARRAY_RETURN
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.drills import fast_failover, on_node, orders
 from kvmha.operations.drills.backend import NO_ANSWER, NoAnswer
+from kvmha.operations.drills.faults.fault import Moment
 from kvmha.operations.drills.record import DrillRecord, Takeover
 from kvmha.stack.node_calls import NodeContext
 
@@ -106,10 +108,11 @@ class OverSalt:
             self._deaths[node] = death
         return _problems(answers).get(node, "")
 
-    def inject_everywhere(self, fault: str, seconds: float) -> Mapping[str, str]:
-        """Inject ``fault`` on all nodes with one Salt job, and wait for ``seconds`` at most."""
+    def inject_everywhere(self, fault: str, seconds: float, lead: float) -> Mapping[str, str]:
+        """Inject ``fault`` on all nodes in ``lead`` seconds, and wait for ``seconds`` at most."""
         nodes, inject = replace(self.nodes, patience=seconds).within(seconds), on_node.inject
-        return _problems(nodes.try_until(for_all, self._all, inject, self.drill, fault, {}))
+        moment = Moment(time.time() + lead, lead)
+        return _problems(nodes.try_until(for_all, self._all, inject, self.drill, fault, {}, moment))
 
     def takeover(self, node: str, vms: Sequence[str]) -> Takeover:
         """Return the reaction to the death of ``node``, from the logs of all other nodes."""

@@ -95,6 +95,9 @@ class Timing:
 
     def limit(self, step: DrillStep, action: Action | None, healed: Sequence[Action] = ()) -> float:
         """Return the seconds that the cluster has to reach a predicted state after ``step``."""
+        if action and action.fault == NETWORK_LOSS and not action.cuts:
+            # Whatever is observed, the network must be back before the hosts stop waiting.
+            return min(self.patience(action) + self.join, self.network_wait - _BUSY)
         delay = self.network_wait if action and action.effect == CUTS else 0.0
         return delay + self._undelayed_limit(step, action, healed)
 

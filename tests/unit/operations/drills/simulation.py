@@ -130,8 +130,9 @@ class Cluster:
         self._side_effects(node, arguments.get("daemon"))
         return ""
 
-    def inject_everywhere(self, fault, seconds):
+    def inject_everywhere(self, fault, seconds, lead):
         self.done.append(fault)
+        self._passes(lead)
         if fault == "isolate":
             if "does not wait" in self.wrong:
                 self.cuts |= set(permutations(self.names, 2))

@@ -134,6 +134,7 @@ def test_a_cluster_that_does_not_wait_out_a_short_outage_fails_its_drill(drill):
     record, _ = drill("lose_network", wrong={"does not wait"})
     assert record.verdict == "failed"
     assert record.steps[1].verdict == "not predicted"
+    assert record.steps[1].seconds < 180, "a longer outage would cost hosts that do wait"
 
 
 def test_partition3_shows_the_three_cuts(drill):

@@ -16,6 +16,7 @@ from kvmha.jobs import nodes as jobs_nodes
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.drills import on_node, store
 from kvmha.operations.drills.backend import Backend
+from kvmha.operations.drills.faults.fault import Moment
 from kvmha.operations.drills.record import DrillRecord
 from kvmha.operations.drills.salt_backend import OverSalt
 from kvmha.stack.node_calls import Minion, answer
@@ -105,7 +106,7 @@ def test_fault_is_made_on_its_node_alone_with_its_arguments():
 
 def test_fault_of_all_nodes_is_one_job():
     nodes = Nodes({"inject": {"n2": None}})
-    assert backend(nodes).inject_everywhere("san_hang", 15) == {"n2": "no response"}
+    assert backend(nodes).inject_everywhere("san_hang", 15, 0) == {"n2": "no response"}
     ((_, kwargs, asked),) = nodes.asked
     assert (kwargs["fault"], kwargs["confirm"], asked) == ("san_hang", "alpha", NAMES)
 
@@ -200,3 +201,12 @@ def test_first_signal_ends_and_later_ones_wait_for_healing(number):
         f"{signal.Signals(number).name}: healing is in progress; the command exits afterwards"
     ]
     assert signal.getsignal(number) is before
+
+
+def test_all_nodes_are_cut_at_one_moment_whenever_they_get_the_order():
+    nodes = Nodes()
+    backend(nodes).inject_everywhere("isolate", 60, 20)
+    ((_, kwargs, _),) = nodes.asked
+    moment = Moment(**kwargs["moment"])
+    arrivals = (-3600, -19, -11, 5)  # the first node's clock is wrong, and the last node is late
+    assert [round(moment.left(moment.time + it)) for it in arrivals] == [20, 19, 11, 0]

@@ -16,6 +16,24 @@ Facts = Mapping[str, Any]
 
 
 @immutable
+class Moment:
+    """The ``time`` at which several nodes make a fault, in seconds since 1970.
+
+    It was ``lead`` seconds away when it was chosen, which limits the wait on a wrong clock.
+    """
+
+    time: float = 0.0
+    lead: float = 0.0
+
+    def left(self, now: float) -> float:
+        """Return the seconds to wait for it."""
+        return max(min(self.time - now, self.lead), 0.0)
+
+
+AT_ONCE = Moment()
+
+
+@immutable
 class Here:
     """Where a fault is made: the node of ``spec``, and the facts of the faults before it.
 

@@ -9,12 +9,12 @@ from typing import Any
 
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.runner import Runner
-from kvmha.core.wait import eventually
+from kvmha.core.wait import eventually, pause
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.drills import SUDDEN_DEATHS
 from kvmha.operations.drills.faults import cuts, disks, kinds, machine, migration, processes
 from kvmha.operations.drills.faults.dead_man import DeadMan, Made, State
-from kvmha.operations.drills.faults.fault import Here, Kind
+from kvmha.operations.drills.faults.fault import AT_ONCE, Here, Kind, Moment
 from kvmha.operations.drills.faults.healing import FOLDER
 
 _CUT = Kind(cuts.prepare, cuts.put, cuts.in_force)
@@ -46,6 +46,7 @@ def inject(
     drill: str,
     fault: str,
     arguments: Mapping[str, Any],
+    moment: Moment = AT_ONCE,
     test: bool = False,
     folder: Path = Path(FOLDER),
 ) -> dict[str, Any]:
@@ -67,6 +68,7 @@ def inject(
         here = _here(dead_man, spec, node, state, left)
         ready = kind.prepare(here, values)
         dead_man.add(state, Made(fault, dict(values), dict(ready.facts), ready.pieces))
+        pause(moment.left(time.time()))
         death = {"dies_at": time.time() + machine.DELAY} if fault in SUDDEN_DEATHS else {}
         kind.put(here, ready.facts)
         in_force = None
