@@ -21,5 +21,5 @@ POWEROFF = "kvmha-poweroff"
 USED = "kvmha-used-"
 HISTORY_NOTICE = "kvmha-history"
 ROUTES = "/etc/kvmha/migration-routes"
-OCFS2_OPTIONS = "sync,barrier=1"  # see ``storage.ocfs2.flushes``
+OCFS2_OPTIONS = "sync,barrier=1"  # see ``storage.ocfs2.desired_flushes``
 TLS_NAME = "migration.kvmha"  # in the certificate of every node

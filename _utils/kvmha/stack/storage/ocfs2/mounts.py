@@ -11,7 +11,7 @@ from kvmha.model.storage_part import HasStorage, StoragePart
 from kvmha.stack.host import format_fstab as fstab
 from kvmha.stack.host import host
 from kvmha.stack.storage import storage
-from kvmha.stack.storage.ocfs2 import flushes
+from kvmha.stack.storage.ocfs2 import desired_flushes, flushes
 
 FSTAB = "/etc/fstab"
 _HINT = "check that the cluster is online (o2cb.online) and the disk is formatted; see dmesg"
@@ -19,8 +19,9 @@ _HINT = "check that the cluster is online (o2cb.online) and the disk is formatte
 
 def line(filesystem: Filesystem) -> str:
     """Return the line of fstab: after the network and the cluster stack are up."""
+    first = desired_flushes.options(filesystem)
     late = ("_netdev", "x-systemd.requires=o2cb.service")
-    options = ",".join(filter(None, (*flushes.options(filesystem), filesystem.options, *late)))
+    options = ",".join(filter(None, (*first, filesystem.options, *late)))
     return f"{filesystem.device} {filesystem.mount} {filesystem.type} {options} 0 0"
 
 

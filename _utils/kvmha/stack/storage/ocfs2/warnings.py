@@ -1,4 +1,4 @@
-"""Warnings about settings with which OCFS2 loses flushed writes. See ``flushes``."""
+"""Warnings about settings with which OCFS2 loses flushed writes. See ``desired_flushes``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from kvmha.core.errors import Problem
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.disks import disk_sources
-from kvmha.stack.storage.ocfs2.flushes import OPPOSITE
+from kvmha.stack.storage.ocfs2.desired_flushes import OPPOSITE
 from kvmha.stack.vms.domain.desired_xml import encode
 
 _ASYNCHRONOUS = "devices/disk[driver/@io != 'threads'][not(readonly or @device='cdrom')]"

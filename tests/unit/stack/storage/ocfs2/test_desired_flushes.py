@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from kvmha.model.storage import Filesystem
-from kvmha.stack.storage.ocfs2 import flushes
+from kvmha.stack.storage.ocfs2 import desired_flushes
 
 DEFAULTS = "noatime,heartbeat=none,nointr,data=ordered,errors=remount-ro,cluster_stack=pcmk"
 
@@ -23,12 +23,12 @@ DEFAULTS = "noatime,heartbeat=none,nointr,data=ordered,errors=remount-ro,cluster
 )
 def test_missing_options(pillar, mounted, expected):
     filesystem = Filesystem(name="vms", device="/dev/sdb", mount="/srv/vms", options=pillar)
-    assert flushes.missing(filesystem, mounted.split(",")) == expected
+    assert desired_flushes.missing(filesystem, mounted.split(",")) == expected
 
 
 def test_a_remount_leaves_the_options_of_the_stack_to_mount_ocfs2():
     filesystem = Filesystem(name="vms", device="/dev/sdb", mount="/srv/vms")
-    assert " ".join(flushes.remount_command(filesystem, f"rw,{DEFAULTS}".split(","))) == (
+    assert " ".join(desired_flushes.remount_command(filesystem, f"rw,{DEFAULTS}".split(","))) == (
         "mount -t ocfs2 -o remount,rw,noatime,nointr,data=ordered,errors=remount-ro,sync,barrier=1"
         " /dev/sdb /srv/vms"
     )
