@@ -133,17 +133,14 @@ def _fast(spec: ClusterSpec, by_sbd: FailoverTime) -> FailoverTime:
 def _remedy(spec: ClusterSpec) -> str:
     """Return the watchdog timeout that allows the shortest consensus timeout, if that is longer."""
     sbd = spec.fencing.sbd
-    for more in range(_LONGEST_WATCHDOG // SECOND) if sbd else ():
-        watchdog = timeouts.derive(spec).watchdog + more * SECOND
+    assert sbd  # a fast failover has SBD disks
+    for more in range(_LONGEST_WATCHDOG // SECOND):
+        watchdog = sbd.watchdog_timeout + more * SECOND
         fencing = replace(spec.fencing, sbd=replace(sbd, watchdog_timeout=watchdog))
-        times = timeouts.derive(replace(spec, fencing=fencing))
-        if whole_seconds(short_consensus(times)) <= 1:
-            return (
-                f"fencing.sbd.watchdog_timeout: {whole_seconds(watchdog)}s would make consensus 1,"
-                f" and a fencing by {SBD} {2 * more} s longer"
-                if more
-                else ""
-            )
+        if whole_seconds(short_consensus(timeouts.derive(replace(spec, fencing=fencing)))) <= 1:
+            setting = f"fencing.sbd.watchdog_timeout: {whole_seconds(watchdog)}s"
+            price = f"a fencing by {SBD} {2 * more} s longer"
+            return f"{setting} would make consensus 1, and {price}" if more else ""
     return ""
 
 

@@ -23,9 +23,9 @@ from kvmha.stack.resources import placement
 from kvmha.stack.resources.overlay import flatten
 from kvmha.stack.resources.rules.objects import value_of
 from kvmha.stack.storage.multipath.warnings import path_warnings
-from kvmha.stack.storage.ocfs2.warnings import asynchronous_io, unsafe_options
 from kvmha.stack.vms.domain.seed_formats import inline_seeds
 from kvmha.stack.vms.rules.identity import unstable_identities
+from kvmha.stack.vms.rules.lost_writes import asynchronous_io, unsafe_options
 from kvmha.stack.vms.rules.open_ports import open_ports
 
 _FRIENDLY = re.compile(r"/dev/mapper/mpath[a-z]+\d*\Z")
