@@ -97,7 +97,7 @@ class Timing:
         """Return the seconds that the cluster has to reach a predicted state after ``step``."""
         if action and action.fault == NETWORK_LOSS and not action.cuts:
             # Whatever is observed, the network must be back before the hosts stop waiting.
-            return min(self.patience(action) + self.join, self.network_wait - _BUSY)
+            return max(self.patience(action) + _BUSY, self.network_wait - 3 * _BUSY)
         delay = self.network_wait if action and action.effect == CUTS else 0.0
         return delay + self._undelayed_limit(step, action, healed)
 
