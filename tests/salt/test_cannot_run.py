@@ -151,7 +151,9 @@ RELEASES = ["", *(pytest.param(name, marks=pytest.mark.slow) for name in ("65712
 @pytest.mark.parametrize("release", RELEASES)
 def test_a_process_that_imported_the_library_before_a_sync_asks_for_a_restart(release, tmp_path):
     for kind in set(KINDS) - {"utils"}:
-        shutil.copytree(ROOT / f"_{kind}", tmp_path / kind)
+        shutil.copytree(
+            ROOT / f"_{kind}", tmp_path / kind, ignore=shutil.ignore_patterns("__pycache__")
+        )
     utils = str(library_of(release, tmp_path / "utils"))
     before = f"""
 import shutil
@@ -180,7 +182,9 @@ def test_another_version_that_pip_installed_is_named(release, tmp_path):
 def without_library(code: Path) -> None:
     """Make ``code`` a checkout that lacks the library."""
     for kind in set(KINDS) - {"utils"}:
-        shutil.copytree(ROOT / f"_{kind}", code / f"_{kind}")
+        shutil.copytree(
+            ROOT / f"_{kind}", code / f"_{kind}", ignore=shutil.ignore_patterns("__pycache__")
+        )
 
 
 def test_nothing_is_synced_or_replaced_on_a_server_of_suse_multi_linux_manager(tmp_path):

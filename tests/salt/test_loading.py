@@ -47,7 +47,9 @@ def wheel(tmp_path_factory) -> Path:
 def synced(folder: Path) -> None:
     """Lay the modules out as saltutil.sync_all does."""
     for kind in KINDS:
-        shutil.copytree(ROOT / f"_{kind}", folder / kind)
+        shutil.copytree(
+            ROOT / f"_{kind}", folder / kind, ignore=shutil.ignore_patterns("__pycache__")
+        )
 
 
 def ask(tmp_path: Path, path: str = "", **opts) -> dict:

@@ -82,7 +82,7 @@ class Minion:
             return self._matching_document(of_whole(self.digest))
         return self._matching_document(self.digest)
 
-    def _matching_document(self, spec: str) -> Mapping[str, Any]:
+    def _matching_document(self, spec: Mapping[str, Any] | str) -> Mapping[str, Any]:
         """Return the pillar data that matches ``spec``, or raise PillarDiffers.
 
         During an acceptance test, the master adds a test VM to its copy of the pillar data. If the
@@ -96,7 +96,7 @@ class Minion:
             with suppress(KvmhaError):  # an outdated pillar may be invalid
                 cluster = load_own(self.pillar, rules=False)
                 extended = with_acceptance_vm(own_document(self.pillar), cluster)
-                if matches(extended, spec):
+                if matches(extended, str(spec)):
                     return extended
             raise
 

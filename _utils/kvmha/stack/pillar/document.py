@@ -215,9 +215,9 @@ def digest_for(document: Mapping[str, Any], vms: Collection[str]) -> str:
     return " ".join([digest(document), _digest_of_part(document, vms), *vms])
 
 
-def of_whole(spec: str) -> str:
-    """Return the digest of the whole document in ``spec``, which may come from ``digest_for``."""
-    return spec.partition(" ")[0]
+def of_whole(spec: Mapping[str, Any] | str) -> Mapping[str, Any] | str:
+    """Return the whole document's digest in a ``spec`` from ``digest_for``; any other as it is."""
+    return spec.partition(" ")[0] if isinstance(spec, str) else spec
 
 
 def matches(document: Mapping[str, Any], spec: str) -> bool:
