@@ -161,7 +161,7 @@ opts["module_dirs"] = []
 sys.path.append({utils!r})
 import kvmha
 shutil.rmtree({utils!r})
-shutil.copytree({str(ROOT / "_utils")!r}, {utils!r})
+shutil.copytree({str(ROOT / "_utils")!r}, {utils!r}, ignore=shutil.ignore_patterns("__pycache__"))
 """
     assert answers(tmp_path, before) == {
         f"the modules need kvmha {__version__}, but Salt still has kvmha 0.1.0 in memory:"
