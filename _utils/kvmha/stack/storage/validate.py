@@ -17,6 +17,7 @@ from kvmha.stack.disks.disk_sources import key, sources
 # The longest label: ocfs2_fs.h, mkfs.gfs2(8) -t, mkfs.xfs(8) -L, mke2fs(8) -L.
 _LABEL = {"ocfs2": 63, "gfs2": 30, "xfs": 12, "ext4": 16}
 _GFS2_NAME = re.compile(r"[A-Za-z0-9_-]+\Z")
+_STRAY_IN_OPTIONS = re.compile(r'[^\w,=:./@+"-]', re.ASCII)  # SELinux contexts may need quotes
 _O2CB_NUMBERS = 254
 _SYSTEM = {
     *("/", "/bin", "/boot", "/dev", "/etc", "/home", "/lib", "/lib64", "/opt", "/proc", "/root"),
@@ -95,6 +96,16 @@ def mounts_spare_the_system(spec: ClusterSpec) -> Iterator[Problem]:
             message = f"{filesystem.mount} is a system directory"
             place = f"storage.filesystems[{i}].mount"
             yield Problem(place, message, "use a directory such as /srv/vmstore", "MOUNT_ON_SYSTEM")
+
+
+@rule("storage.filesystems[].options")
+def mount_options_are_plain(spec: ClusterSpec) -> Iterator[Problem]:
+    """Refuse spaces and stray characters in mount options: the mount would fail."""
+    for i, filesystem in enumerate(spec.storage.filesystems):
+        if stray := _STRAY_IN_OPTIONS.search(filesystem.options):
+            message = f"{filesystem.options!r} contains {stray[0]!r}"
+            hint = "separate the options with commas only, as in noatime,acl"
+            yield Problem(f"storage.filesystems[{i}].options", message, hint, "MOUNT_OPTIONS")
 
 
 @rule("nodes", "storage.filesystems[].max_nodes")

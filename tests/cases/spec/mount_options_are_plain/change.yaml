@@ -1,0 +1,1 @@
+storage.filesystems[0].options: "noatime, acl"
