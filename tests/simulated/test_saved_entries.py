@@ -1,10 +1,11 @@
-"""A clone, an import, a restore and an adoption save an entry, which a later command deploys."""
+"""A clone, an import and a restore save an entry, which a later command deploys."""
 
 from __future__ import annotations
 
 import pytest
 import yaml
 
+from kvmha.operations.vm.listing import on_master as listing
 from tests.simulated.scenario_player import interruptions, run
 from tests.simulated.test_vm_deployments import CLUSTER, entry, recorded, refusal, runs, succeeds
 
@@ -114,3 +115,29 @@ def test_without_vm_commands_the_entry_is_printed(deployed):
     answer = succeeds(site, CLONE)
     assert yaml.safe_load(answer["notes"][-2].partition("vms: ")[2]) == answer["entry"]
     assert not saved(site)
+
+
+def test_a_backup_brings_the_entry_back(site, tmp_path):
+    path = site.folder / "saved-vms/new1.yaml"
+    text, name = path.read_text(), succeeds(site, "backup")["backup"]
+    path.write_text(text + "description: private\n")
+    assert "private" not in str(succeeds(site, f"diff {name}"))
+    path.unlink()
+    assert "folder saved-vms" in str(succeeds(site, f"restore {name} test=True"))
+    succeeds(site, f"unpack {name} path={tmp_path}/backup")
+    assert (tmp_path / "backup/saved-vms/new1.yaml").read_text() == text
+
+
+def test_the_list_has_a_copy_and_the_command_that_starts_it(site):
+    site.program = ""
+    (site.folder / "saved-vms/web1.yaml").write_text("name: web1")  # the pillar's entry wins
+    (site.folder / "saved-vms/bad1.yaml").write_text("name: bad1\nmemory: much")
+    answer = succeeds(site, "vms")
+    web1, new1, bad1 = (answer["vms"][vm] for vm in ("web1", "new1", "bad1"))
+    assert [it["state"] for it in (web1, new1, bad1)] == ["running", "undeployed", "undeployed"]
+    assert new1.keys() == {*web1, "start"} and new1["memory"] > 0
+    assert "saved-vms/bad1.yaml" in bad1["unknown"][0]
+    assert "salt-run kvmha.start_vm new1" in listing.text(answer)
+    assert list(succeeds(site, "vms new1")["vms"]) == ["new1"]
+    succeeds(site, new1["start"].removeprefix("salt-run kvmha."))
+    assert succeeds(site, "vms new1")["vms"]["new1"]["state"] == "running"

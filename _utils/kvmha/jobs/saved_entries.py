@@ -1,4 +1,4 @@
-"""The entry that a clone, an import, a restore or an adoption leaves on the master. See ADR 113.
+"""The entry that a clone, an import or a restore leaves on the master. See ADR 113.
 
 It is not in the pillar, so no deployment starts the VM until a command names it.
 """
@@ -19,13 +19,11 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.vm_backup.desired_domain import entry_note
 
-_FOLDER = "saved-vms"
-
 
 def path_of(master: Master, cluster: ClusterSpec, vm: str) -> Path:
     """Return the path of the saved entry of ``vm``."""
     own = vm_files.path_of(master, cluster, vm)
-    return own.parent.with_name(_FOLDER) / own.name
+    return own.parent.with_name(vm_files.SAVED) / own.name
 
 
 def waiting(master: Master, cluster: ClusterSpec, vms: Sequence[str]) -> list[str]:

@@ -17,6 +17,7 @@ from kvmha.model.schema import extent
 from kvmha.stack.pillar.format_yaml import PillarLoader, as_yaml
 
 FOLDER = "vms"
+SAVED = "saved-vms"  # for entries that are not in the pillar yet: see ``saved_entries``
 _HEADER = "# Plain YAML, without Jinja. kvmha set-vm rewrites this file, and drops comments.\n"
 
 
@@ -28,10 +29,14 @@ def path_of(master: Master, cluster: ClusterSpec, vm: str) -> Path:
     return master.folder_of(cluster) / FOLDER / f"{vm}.yaml"
 
 
-def texts(master: Master, cluster: ClusterSpec) -> dict[str, str]:
-    """Return the name and the text of each file."""
-    paths = sorted((master.folder_of(cluster) / FOLDER).glob("[!.]*.yaml"))
-    return {path.name: files.read(path) or "" for path in paths}
+def paths(master: Master, cluster: ClusterSpec, folder: str) -> list[Path]:
+    """Return the path of each file in ``folder``."""
+    return sorted((master.folder_of(cluster) / folder).glob("[!.]*.yaml"))
+
+
+def texts(master: Master, cluster: ClusterSpec, folder: str = FOLDER) -> dict[str, str]:
+    """Return the name and the text of each file in ``folder``."""
+    return {path.name: files.read(path) or "" for path in paths(master, cluster, folder)}
 
 
 def read(path: Path) -> Any:

@@ -29,9 +29,10 @@ OF_VM = ("domain", "disks.json")  # followed by the VM's
 BY_HAND = {
     "pillar": "edit the pillar, or the next deployment applies it again",
     "vms": "unpack the backup, and copy the file to the cluster's folder vms on the master",
+    "saved-vms": "unpack the backup, and copy the file to the master's folder saved-vms",
     "sbd-header": "a deployment writes the header that the pillar describes",
 }
-_NOT_SHOWN = ("authkey", "vms")  # the pillar has the values of the VMs' files, without secrets
+_NOT_SHOWN = ("authkey", "vms", "saved-vms")  # a VM's file may have secrets
 _OWNER = re.compile(r"\w[\w.:@+-]*")
 
 

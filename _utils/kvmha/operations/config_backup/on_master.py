@@ -47,8 +47,9 @@ def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
         else:
             parts.append(part)
     objects = {"pillar": json.dumps(master.document(None), indent=1, default=str) + "\n"}
-    own = vm_files.texts(master, cluster)
-    objects |= {f"{vm_files.FOLDER}/{name}": text for name, text in own.items()}
+    for folder in (vm_files.FOLDER, vm_files.SAVED):
+        own = vm_files.texts(master, cluster, folder)
+        objects |= {f"{folder}/{name}": text for name, text in own.items()}
     for part in sorted(parts, key=lambda part: not part.live):  # a running node's CIB first
         objects = part.objects | objects
     errors = (error for part in parts for error in part.errors.items())

@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from kvmha.core import printable, serialize, values
+from kvmha.core.errors import KvmhaError
 from kvmha.core.printable import table
 from kvmha.core.unknown import Unknown
+from kvmha.jobs import vm_files
 from kvmha.jobs.gather import snapshot_of
 from kvmha.jobs.nodes import Nodes, Wait
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Aspect, Crm, Hypervisor, known
 from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.vm.listing.on_node import Details, Overview, is_at_rest, overview
-from kvmha.stack.node_calls import vms_named
+from kvmha.stack.node_calls import vm_named
+from kvmha.stack.pillar import load
 from kvmha.stack.vms.actions.usage.readings import VmUsage
 
 _COLUMNS = ("vm", "state", "host", "addresses", "memory", "disks (used/size)", "last backup")
@@ -23,15 +29,14 @@ _USAGE = ("up on host", "resident", "CPUs busy", "disk I/O", "network", "average
 
 
 def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
-    """Return the ``time``, and the facts of ``vms`` by name; without any, of all in the pillar.
+    """Return the ``time``, and the facts of ``vms`` by name; without any, of all VMs.
 
+    These are the pillar's VMs, and those that have only a saved entry.
     There are ``problems`` too if the state of a VM is unknown.
     """
     pillar, cluster = master.cluster(None)
-    nodes, named = (
-        Nodes.of(master, pillar, cluster),
-        vms_named(cluster, vms) if vms else cluster.vms,
-    )
+    nodes, saved = Nodes.of(master, pillar, cluster), _saved_entries(master, cluster)
+    named = [vm_named(cluster, vm) for vm in vms if vm not in saved] if vms else cluster.vms
 
     def snapshot(answers: Mapping[str, Overview | Unknown]) -> Snapshot:
         seen = {name: it if isinstance(it, Unknown) else it.node for name, it in answers.items()}
@@ -52,9 +57,42 @@ def listing(master: Master, vms: Sequence[str]) -> dict[str, Any]:
     answers = nodes.try_until(waits, nodes.minions, overview, tuple(vms))
     seen = snapshot(answers)
     rows = {vm.name: _row(seen, vm, _details(seen, answers, vm)) for vm in named}
+    rows |= {vm: _saved_row(master, path) for vm, path in saved.items() if not vms or vm in vms}
     unknown = printable.some([vm for vm, row in rows.items() if row["state"] == "unknown"], 5)
     problem = f"the state of {unknown} is unknown (hint: salt-run kvmha.status)"
     return {"time": seen.time, "vms": rows} | ({"problems": [problem]} if unknown else {})
+
+
+def _saved_entries(master: Master, cluster: ClusterSpec) -> dict[str, Path]:
+    """Return the saved entry of each VM that the pillar does not have."""
+    listed = {vm.name for vm in (*cluster.vms, *cluster.former_vms)}
+    paths = vm_files.paths(master, cluster, vm_files.SAVED)
+    return {path.stem: path for path in paths if path.stem not in listed}
+
+
+def _saved_row(master: Master, path: Path) -> dict[str, Any]:
+    """Return the row for the saved entry in ``path``, with the command that starts its VM."""
+    document, vm, reasons = master.document(None), None, []
+    try:
+        cluster = load({**document, "vms": [*(document.get("vms") or ()), vm_files.read(path)]})
+        vm = vm_named(cluster, path.stem)
+    except KvmhaError:
+        reasons.append(f"{path} is not a valid entry; the command that starts it says why")
+    minion = [f"minion={master.source}"] if master.source else []
+    return {
+        "state": "undeployed",
+        "hosts": [],
+        "addresses": [],
+        "memory": vm.memory if vm else 0,
+        "disk_size": sum(disk.size for disk in vm.disks) if vm else 0,
+        "disk_used": None,
+        "last_backup": None,
+        "usage": None,
+        "unknown": reasons,
+        "tags": list(vm.tags) if vm else [],
+        "description": vm.description if vm else "",
+        "start": shlex.join(["salt-run", "kvmha.start_vm", path.stem, *minion]),
+    }
 
 
 def _details(snapshot: Snapshot, answers: Mapping[str, Overview | Unknown], vm: Vm) -> Details:
@@ -145,6 +183,11 @@ def text(answer: Mapping[str, Any]) -> str:
         for reason in vm["unknown"]:
             reasons.setdefault(reason, []).append(name)
     notes = [f"{printable.some(names, 5)}: {reason}" for reason, names in reasons.items()]
+    notes += [
+        f"{name} has only a saved entry; to start it: {vm['start']}"
+        for name, vm in answer["vms"].items()
+        if "start" in vm
+    ]
     tables: list[Sequence[Sequence[str]]] = [
         [_COLUMNS, *rows],
         _usage_rows(answer["vms"]),
