@@ -270,8 +270,8 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     """Put an existing libvirt VM under cluster control, and copy its local disks.
 
     All obstacles are reported first. The VM is shut down within its ``stop_timeout``, never by
-    force, and the cluster starts it. If several nodes have the VM, select one with
-    ``from=NODE``.
+    force, and the cluster starts it. kvmha then adds it to the pillar, and deploys it. If several
+    nodes have the VM, select one with ``from=NODE``.
 
     :param str name: Name of the libvirt domain. Default: only list all VMs outside the cluster,
         with their obstacles.
@@ -290,7 +290,8 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
         salt-run kvmha.adopt_vm web9 from=ha-host1 test=True
         salt-run kvmha.adopt_vm web9 live=True confirm=web9
     """
-    from kvmha.operations.vm.adoption import as_state, survey
+    from kvmha.operations.deployment.vm_entries import adopted
+    from kvmha.operations.vm.adoption import survey
 
     options: dict[str, Any] = {"node": str(more.get("from", "")), "filesystem": filesystem}
     if not name and confirm:
@@ -302,7 +303,7 @@ def adopt_vm(  # noqa: PLR0917 - Salt fills arguments by their names
     options |= {"live": live, "confirm": confirm, "test": test}
     state = answer_of(
         __opts__,
-        as_state.as_state,
+        adopted.as_state,
         None,
         minion,
         applies_pillar=True,

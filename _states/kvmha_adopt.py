@@ -5,7 +5,7 @@ from typing import Any
 from kvmha.jobs.salt_adapter.loading import virtual
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.states import as_command
-from kvmha.operations.vm.adoption.as_state import as_state
+from kvmha.operations.deployment.vm_entries.adopted import as_state
 
 __context__: dict[str, Any]
 __opts__: dict[str, Any]
@@ -26,7 +26,8 @@ def adopted(
 ) -> dict[str, Any]:
     """Ensure that the cluster manages an existing libvirt VM, and copy its local disks.
 
-    The VM is shut down first unless ``live`` is set.
+    The VM is shut down first unless ``live`` is set. Without ``spec``, it is also added to the
+    pillar and deployed, as by ``salt-run kvmha.adopt_vm``.
 
     :param str vm: Name of the VM. Default: the state's name.
     :param dict spec: Configuration to use. Default: the pillar key ``kvmha``.

@@ -67,6 +67,9 @@ def standing_vm(request, story):
     node.run(DOMAIN.format(vm=vm, image="db1/disk0.raw"))
     eventually(lambda: "" if story.counts(vm) else "it says nothing yet", timeout=PATIENCE)
     yield vm
+    deletion = f"salt-run kvmha.delete_vm {vm} confirm={vm} allow=data_loss"
+    story.lab.master.run(deletion, check=False)  # the rest is for an adoption that has failed
+    (story.lab.paths.salt_etc / f"kvmha/alpha/vms/{vm}.yaml").unlink(missing_ok=True)
     node.run(f"crm_resource --resource vm-{vm} --set-parameter target-role --meta -v Stopped",
              check=False)  # fmt: skip
     gone = f"! ps -o args= -C qemu-system-x86 | grep guest={vm},"

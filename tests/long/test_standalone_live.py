@@ -49,9 +49,10 @@ def guest(story, vm):
 
 
 def adopt(story, vm, options=""):
-    """Adopt ``vm``, and put the printed entry into the pillar, with timeouts for the lab."""
+    """Adopt ``vm``, and move its entry to the lab's own pillar, with timeouts for the lab."""
     printed = day_two.run(story, f"adopt_vm {vm} confirm={vm} {options}")
     entry = yaml.safe_load(re.search(r"under vms: (.*)", printed)[1])
+    (story.lab.paths.salt_etc / f"kvmha/alpha/vms/{vm}.yaml").unlink()
     with day_two.edited(story) as pillar:
         pillar["vms"].append(entry | {"start_timeout": "10min", "monitor_timeout": "5min"})
 

@@ -14,7 +14,6 @@ MAKERS = {
     "clone": (CLONE, "new1"),
     "import": ("import_vm /srv/vmstore/in/vm.ova networks=br0 name=new1", "new1"),
     "restore": ("restore_vm web1 to=new1", "new1"),
-    "adoption": ("adopt_vm old1 from=ha-host2 confirm=old1", "old1"),
 }
 
 
@@ -45,8 +44,6 @@ def saved(site):
 @pytest.mark.parametrize("maker", MAKERS)
 def test_the_printed_command_puts_the_vm_into_the_pillar(deployed, maker):
     site, (command, vm) = deployed.copy(), MAKERS[maker]
-    if maker == "adoption":
-        site.fault("foreign_vm", "ha-host2")
     assert f"saved-vms/{vm}.yaml" in str(succeeds(site, f"{command} test=True"))
     assert not saved(site)
     succeeds(site, command)
@@ -59,7 +56,7 @@ def test_the_printed_command_puts_the_vm_into_the_pillar(deployed, maker):
     assert runs(site, vm) and entry(site, vm)["name"] == vm and not saved(site)
     pillar = site.world().rendered()["kvmha"]
     assert pillar["vms"][-1] == entry(site, vm)
-    assert recorded(site) == (site.document if maker == "adoption" else pillar)
+    assert recorded(site) == pillar
 
 
 def test_a_copy_starts_by_no_other_deployment_and_spoils_no_status(site):

@@ -92,7 +92,7 @@ class VmFile:
 
     @cached_property
     def saved_path(self) -> Path:
-        """Where a clone, an import, a restore or an adoption saves the VM's entry."""
+        """Where a clone, an import or a restore saves the VM's entry."""
         return saved_entries.path_of(self.master, self.cluster, self.vm)
 
     @cached_property

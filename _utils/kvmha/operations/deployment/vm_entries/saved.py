@@ -43,8 +43,8 @@ def start(
     done = Plan.from_dict(_deploy(master, saved, saved, command, allow=allow, test=test))
     if test and not others:
         return done.to_dict()
-    # The deployment starts a new VM, but not an adopted one that was stopped since.
-    named, current = (others, master) if test else (vms, _renewed(master))
+    # The deployment starts a new VM, but not one that was stopped since a killed run.
+    named, current = (others, master) if test else (vms, renewed(master))
     started = Plan.from_dict(power.start(current, named, confirm=confirm, allow=allow, test=test))
     return (Plan.joined([done, started]) if started or others else done).to_dict()
 
@@ -59,7 +59,7 @@ def start_copy(
     if test:
         return copied | done.noted(f"{vm} is then added to the pillar, and deployed").to_dict()
     try:
-        started = Plan.from_dict(apply(_renewed(master), [vm]))  # the copy may have taken hours
+        started = Plan.from_dict(apply(renewed(master), [vm]))  # the copy may have taken hours
     except KvmhaError as error:
         raise KvmhaError(f"{vm} is copied, but not started:\n{error}") from None
     return copied | Plan.joined([done, started]).to_dict()
@@ -103,5 +103,6 @@ def _refuse_unknown(master: Master, vms: Sequence[str], saved: Sequence[str]) ->
         raise KvmhaError(f"the pillar has no VM {vm!r}", hint=known(vm, names))
 
 
-def _renewed(master: Master) -> Master:
+def renewed(master: Master) -> Master:
+    """Return ``master`` with the pillar as it is now; raise Refused if that has an error."""
     return drafts.choose(Master.load(master.opts, master.source), applies_pillar=True)

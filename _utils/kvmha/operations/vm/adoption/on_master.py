@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
 
@@ -10,9 +10,8 @@ from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import vm_resource
 from kvmha.core.plan import DEPLOY, Plan
-from kvmha.jobs import saved_entries
 from kvmha.jobs.job import Job
-from kvmha.jobs.runner import JobStep, Work, command_line, run
+from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems.cluster import end_maintenance_command
@@ -23,6 +22,8 @@ from kvmha.operations.vm.adoption.survey import examined, require_filesystem
 from kvmha.operations.vm.adoption.verdict import Candidate, Refusal, judge
 
 NEEDS = (Aspect.STORAGE,)
+
+AddEntry = Callable[[Job, desired.Case, Work], Work]
 
 
 def apply(
@@ -35,21 +36,24 @@ def apply(
     allow: AllowanceLike = "resource_restart",
     confirm: str = "",
     test: bool = False,
+    add_entry: AddEntry | None = None,
 ) -> dict[str, Any]:
     """Put ``vm`` under the cluster's control; see ``salt-run kvmha.adopt_vm``.
 
     ``node`` is the host to take the VM from. It can be omitted if only one host has the VM.
+    ``add_entry`` adds the steps that put the VM into the pillar; without it, the user does that.
     """
-    work = partial(_plan, vm=vm, node=node, live=live, filesystem=filesystem)
+    work = partial(_plan, vm=vm, node=node, live=live, filesystem=filesystem, add_entry=add_entry)
     title = f"the adoption of {vm}"
     return run(master, title, work, allow=allow, confirm=confirm, test=test, node=node, needs=NEEDS)
 
 
-def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
-    case = case_of(job, vm, node, live=live, filesystem=filesystem)
+def _plan(
+    job: Job, vm: str, node: str, *, live: bool, filesystem: str, add_entry: AddEntry | None
+) -> Work:
+    add_entry = add_entry if job.cluster.vm_commands else None
+    case = case_of(job, vm, node, live=live, filesystem=filesystem, writes_entry=bool(add_entry))
     closing = [*case.todo.notes, *_next_steps(job, case)]
-    if not case.todo:
-        return saved_entries.saving(job, Work(notes=closing), vm, case.snippet)
 
     def _perform() -> Plan:
         steps = desired.steps_of(case.todo)
@@ -61,8 +65,9 @@ def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
     how = "while it keeps running" if live else "which shuts it down if it runs, and starts it"
     options = ["live=True"] if live else []
     options += [f"filesystem={filesystem}"] if filesystem else []
+    step = JobStep(Plan(case.todo.changes), _perform, f"{vm}: adopting it on {case.host}")
     work = Work(
-        [JobStep(Plan(case.todo.changes), _perform, f"{vm}: adopting it on {case.host}")],
+        [step] if case.todo else [],
         confirm=vm,
         effect=f"hands {vm} over to the cluster, {how}",
         command=("adopt_vm", vm, f"from={case.host}", *options),
@@ -70,27 +75,24 @@ def _plan(job: Job, vm: str, node: str, *, live: bool, filesystem: str) -> Work:
         notes=closing,
         closing=lambda: closing,
     )
-    return saved_entries.saving(job, work, vm, case.snippet)
+    return add_entry(job, case, work) if add_entry else work
 
 
 def _next_steps(job: Job, case: desired.Case) -> list[str]:
-    vm, source = case.vm.name, job.master.source
-    if any(it.name == vm for it in job.cluster.vms):
+    if any(it.name == case.vm.name for it in job.cluster.vms):
         return [f"then run {DEPLOY}"] if case.todo else []
-    if not saved_entries.is_kept(job.cluster, vm):
-        return [f"with that entry in the pillar, run {DEPLOY}"]
-    command = command_line(
-        "set_vm", vm, "save_only=True", *([f"minion={source}"] if source else [])
-    )
-    return [f"kvmha saves that entry; to add it to the pillar: {command}", f"then run {DEPLOY}"]
+    return [f"with that entry in the pillar, run {DEPLOY}"]
 
 
-def case_of(job: Job, name: str, node: str, *, live: bool, filesystem: str = "") -> desired.Case:
+def case_of(
+    job: Job, name: str, node: str, *, live: bool, filesystem: str = "", writes_entry: bool = False
+) -> desired.Case:
     """Query all nodes, and plan the adoption of a VM; raise Refused with all obstacles."""
     require_filesystem(job.cluster, filesystem)
     observed = job.ask_each(job.nodes.minions, on_node.observe, name, filesystem)
     (candidate,) = examined(job.nodes, [Candidate(name, _host(name, node, observed), observed)])
-    verdict = judge(job.master.document(None), job.cluster, candidate, live=live)
+    document = job.master.document(None)
+    verdict = judge(document, job.cluster, candidate, live=live, writes_entry=writes_entry)
     absent = [
         f"{out} is in maintenance, without the shared storage "
         f"(hint: {end_maintenance_command(out)})"

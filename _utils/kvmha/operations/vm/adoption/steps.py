@@ -73,7 +73,7 @@ def take(
         for stage, act in (actions[step] for step in steps if step != "copy"):
             task.enter(stage)
             act()
-        task.conclude(f"for its pillar entry: salt-run kvmha.adopt_vm {vm} test=True")
+        task.conclude(f"to check what is left: salt-run kvmha.adopt_vm {vm} test=True")
     return notes
 
 

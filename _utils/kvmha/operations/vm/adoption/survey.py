@@ -68,7 +68,7 @@ def listing(master: Master, node: str = "", filesystem: str = "") -> dict[str, A
     ]
     document, rows = master.document(None), []
     for it in examined(nodes, candidates) if candidates else ():
-        verdict = judge(document, cluster, it, live=it.here.runs)
+        verdict = judge(document, cluster, it, live=it.here.runs, writes_entry=cluster.vm_commands)
         options = ["live=True"] if it.here.runs else []
         options += [f"filesystem={filesystem}"] if filesystem else []
         rows.append(

@@ -70,9 +70,14 @@ class Refusal:
 
 
 def judge(
-    document: Mapping[str, Any], spec: ClusterSpec, it: Candidate, *, live: bool
+    document: Mapping[str, Any],
+    spec: ClusterSpec,
+    it: Candidate,
+    *,
+    live: bool,
+    writes_entry: bool = False,
 ) -> Case | Refusal:
-    """Return the adoption, or all its obstacles."""
+    """Return the adoption, or all its obstacles. Unless kvmha ``writes_entry``, the user does."""
     here, root = it.here, it.root
     made = {copy.new: PathFacts(there=True, size=copy.size) for copy in here.copies}
     reach = {node: replace(own, paths={**own.paths, **made}) for node, own in it.reach.items()}
@@ -85,12 +90,13 @@ def judge(
     is_adopted = here.resource == "managed" and not here.persistent
     if not is_adopted:
         reasons += [*obstacles.of_parts(spec, root, reach), *_shortages(it, avoided)]
-        if document.get("unmanaged") == "remove" and not is_known:
+        if document.get("unmanaged") == "remove" and not (is_known or writes_entry):
             reasons.append(
                 "the VM is not in the pillar, which sets unmanaged: remove, so the next deployment "
                 "would remove it (hint: add the preview's entry to vms first)"
             )
-    live = live and here.runs
+    # A deployment may have added its resource. A shutdown would then be a failure to Pacemaker.
+    live = (live or here.resource == "managed") and here.runs
     try:
         bigger = load(whole)
         vm = domain_desired.find(bigger, it.name)
@@ -105,7 +111,7 @@ def judge(
     if reasons:
         return Refusal(reasons, entry)
     if not (is_adopted and is_known):
-        notes.append(entry)
+        notes.append(f"its entry under vms: {yaml_line(item)}" if writes_entry else entry)
     todo = desired.plan(bigger, vm, it.host, here, notes, live=live)
     return Case(vm, it.host, live, todo, item)
 

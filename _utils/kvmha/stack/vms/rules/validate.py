@@ -18,7 +18,10 @@ _INTERFACE_NAME = 15
 @rule()
 def vm_names_differ(spec: ClusterSpec) -> Iterator[Problem]:
     """Require unique VM names: each names a domain, a resource and a directory."""
-    hint = "give every VM its own name"
+    hint = (
+        "give every VM its own name; if kvmha has written the same VM to "
+        "/etc/salt/kvmha/CLUSTER/vms/NAME.yaml, delete that file or your own entry"
+    )
     yield from repeated_in("vms", spec.vms, hint=hint, code="VM_NAME_DUPLICATE")
 
 

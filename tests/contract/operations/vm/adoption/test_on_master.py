@@ -94,7 +94,7 @@ def test_a_running_vm_is_adopted_and_runs_on(cluster, define):
 
     preview = cluster.states(test=True)["kvmha_adopt.adopted"]("stays1", live=True)
     assert preview["result"] is None, preview["comment"]
-    assert len(preview["changes"]) == 6
+    assert len(preview["changes"]) == 7
     refused = cluster.states()["kvmha_adopt.adopted"]("stays1", live=True)
     assert refused["result"] is False
     assert "with confirm=stays1" in refused["comment"]

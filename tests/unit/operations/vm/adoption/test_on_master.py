@@ -10,8 +10,8 @@ import yaml
 from kvmha.core.errors import Refused
 from kvmha.core.plan import Plan
 from kvmha.jobs.salt_adapter.world import SaltWorld
+from kvmha.operations.deployment.vm_entries.adopted import as_state
 from kvmha.operations.vm.adoption import on_master as adoption
-from kvmha.operations.vm.adoption.as_state import as_state
 from kvmha.stack.migration.offers import HostCpu
 from tests.conftest import ROOT
 from tests.support.standin_minions import StandinMinions
@@ -146,14 +146,15 @@ def test_nothing_is_done_without_the_vms_name(master, nodes):
     assert nodes.done == []
 
 
-def test_the_state_shows_the_steps_and_takes_them(master, nodes):
+def test_the_state_shows_the_steps_and_takes_them(nodes, make_master, example):
+    master = make_master(nodes, {"kvmha": example("lab") | {"vm_commands": False}})
     source = importlib.util.spec_from_file_location("adopting", ROOT / "_states/kvmha_adopt.py")
     module = importlib.util.module_from_spec(source)
     source.loader.exec_module(module)
     vars(module).update(__opts__=master.opts | {"test": True}, __pillar__=master.pillar)
     module.__context__ = {"kvmha_run": master.run}
     preview = module.adopted("old1", live=True)
-    assert preview["result"] is None and len(preview["changes"]) == 5
+    assert preview["result"] is None and len(preview["changes"]) == 4
     module.__opts__ = master.opts
     refused = module.adopted("old1", live=True)
     assert refused["result"] is False and "with confirm=old1" in refused["comment"]
