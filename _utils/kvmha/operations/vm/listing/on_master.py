@@ -77,7 +77,7 @@ def _saved_row(master: Master, path: Path) -> dict[str, Any]:
         cluster = load({**document, "vms": [*(document.get("vms") or ()), vm_files.read(path)]})
         vm = vm_named(cluster, path.stem)
     except KvmhaError:
-        reasons.append(f"{path} is not a valid entry; the command that starts it says why")
+        reasons.append(f"{path} is not a valid entry; its start reports the errors")
     minion = [f"minion={master.source}"] if master.source else []
     return {
         "state": "undeployed",
