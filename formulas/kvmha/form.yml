@@ -1340,7 +1340,8 @@ kvmha:
       $type: text
       $default: 900s
       $match: (\d+(\.\d+)? *(ms|s|min|h))?
-      $help: Time that a command waits for other commands, before it is refused. For example 15min.
+      $help: Time that a command waits for other commands or for a task, before it is refused. At least
+        0s. For example 15min.
     membership:
       $name: Membership
       $type: text

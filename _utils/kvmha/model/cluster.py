@@ -171,9 +171,10 @@ class Deadlines:
     )
     queue: timedelta = field(
         "duration",
-        "Time that a command waits for other commands, before it is refused.",
+        "Time that a command waits for other commands or for a task, before it is refused.",
         default=timedelta(minutes=15),
         example="15min",
+        minimum=timedelta(0),
     )
     membership: timedelta = field(
         "duration",
