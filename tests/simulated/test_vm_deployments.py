@@ -8,7 +8,7 @@ import re
 import pytest
 import yaml
 
-from kvmha.jobs import attendant
+from kvmha.jobs import attendant, lock
 from kvmha.jobs.attendant import Attendant
 from kvmha.jobs.deployed import last_document
 from tests.simulated.real_modules import salt_module
@@ -131,11 +131,34 @@ def test_a_host_with_a_newer_pillar_does_not_get_the_recorded_one(created):
     assert "ha-host2: has another pillar" in refusal(site, "set_vm app1 tags=prod")
 
 
-@pytest.mark.parametrize("command", ["set_vm app1 vcpus=2", "delete_vm app1 test=True"])
-def test_a_vm_that_a_task_has_locked_is_refused(created, command):
+def test_the_preview_for_a_vm_that_a_task_has_locked_is_refused(created):
     site = created.copy()
     site.cluster.hosts["ha-host1"].tasks["app1"] = "restore"
-    assert "app1 is busy" in refusal(site, command)
+    assert "app1 is busy" in refusal(site, "delete_vm app1 test=True")
+
+
+def test_a_change_waits_for_a_task_while_another_vm_is_created(created, monkeypatch):
+    site, pauses = created.copy(), []
+    tasks, world = site.cluster.hosts["ha-host1"].tasks, site.world()
+    tasks["app1"] = "restore"
+
+    def holder(folder):
+        return "a restore on ha-host1" if folder.rpartition("/")[2] in tasks else ""
+
+    def pause(seconds):
+        if tasks:
+            assert not lock._held
+            pauses.append(seconds)
+            if len(pauses) == 3:
+                succeeds(site, CREATE.replace("app1", "app2"))
+                tasks.clear()
+        site.cluster.pass_time(seconds)
+
+    monkeypatch.setattr("kvmha.stack.vms.files.tasks.lock.holder", holder)
+    world.pause = pause
+    assert site.type("set_vm app1 tags=prod", world).problems == []
+    vms = {vm["name"]: vm for vm in recorded(site)["vms"]}
+    assert vms["app1"]["tags"] == ["prod"] and "app2" in vms
 
 
 def test_without_a_record_the_hint_leads_to_a_running_vm(site_with):

@@ -15,7 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.names import confirmation, is_vm_resource, names_in, vm_name_of
 from kvmha.core.plan import Disruption, Plan
-from kvmha.jobs import attendant, incidents, lock, progress
+from kvmha.jobs import attendant, busy_vms, incidents, lock, progress
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import commands
@@ -111,15 +111,18 @@ def run(
     in the pillar. If ``allow`` is None, the user's confirmation permits any disruption. A job whose
     plan disturbs further VMs locks these too, and plans again.
 
-    Nothing is locked while the job waits for the maintenance window (``window``) or for the
-    user's answer. After each such wait, the work is planned and checked again. See ``Job`` for
-    ``needs`` and ``focus``.
+    Nothing is locked while the job waits for the maintenance window (``window``), for the user's
+    answer, or for a task on one of its VMs. After each such wait, the work is planned and checked
+    again. See ``Job`` for ``needs`` and ``focus``.
     """
     given: dict[str, Any] = {"node": node, "needs": needs, "focus": focus}
     user, out = attendant.current(), master.run.out
     asks = user.answer is not None and not (test or confirm)
+    awaited = () if test else busy_vms.awaited(scope)
     with commands.checking():
-        job, work, scope = _planned(master, title, plan, scope, test=test or bool(window), **given)
+        job, work, scope = _planned(
+            master, title, plan, scope, awaited, test=test or bool(window), **given
+        )
     work = work.for_user(is_asked=asks)
     again = partial(run, master, title, plan, test=False, scope=scope, **given)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents
@@ -155,20 +158,20 @@ def run(
         master.progress(f"{title} {when[0]}")
         with progress.awaiting(None):
             master.world.pause(max(start.timestamp() - master.world.now(), 0))
-        lock.acquire(master, job.cluster, title, scope)
-        now = max(
-            datetime.fromtimestamp(master.world.now()).replace(second=0, microsecond=0), start
+        plan = partial(_plan_in_window, plan, window, start, work.seconds)
+        return run(
+            master, title, plan, confirm=confirm, test=False, allow=allow, scope=scope, **given
         )
-        if next_start(window, now, work.seconds) > now:
-            text = f"{title} no longer fits into the window {window}; nothing was changed"
-            raise Refused(text, hint="other commands came first; repeat this one")
-        return again(confirm=confirm, allow=allow)
     if focus and not all(
         job.snapshot.node(it).answered for it in job.hosts({*todo.interrupted} - {*focus.vms})
     ):
         job.look(needs)  # power cuts are counted from a host's first answer
     gaps = work.backup(master) if work.backup else Plan()
-    done = _perform_work(job, work)
+    try:
+        done = _perform_work(job, work, awaited)
+    except busy_vms.Freed:
+        master.run.out = out
+        return again(confirm=confirm, allow=allow)
     closing = tuple(work.closing())  # first, since it may look at the nodes again
     notes = (*gaps.notes, *done.notes, *incidents.sentences(master), *closing)
     return replace(done, base=todo.base, notes=notes, impact=()).to_dict()
@@ -179,15 +182,27 @@ def _planned(
     title: str,
     plan: Callable[[Job], Work],
     scope: Scope,
+    awaited: Collection[str],
     *,
     test: bool,
     **given: Any,
 ) -> tuple[Job, Work, Scope]:
-    """Begin the job; return it, its work, and ``scope`` with all VMs that the work disturbs."""
+    """Begin the job; return it, its work, and ``scope`` with all VMs that the work disturbs.
+
+    If a task on one of the VMs ``awaited`` is in the way, wait for its end.
+    """
     out = master.run.out
     while True:
         job = Job.begin(master, title, test=test, scope=scope, **given)
-        work = plan(job)
+        try:
+            work = plan(job)
+        except KvmhaError as error:
+            if not busy_vms.wait_after(error, job, awaited):
+                raise
+            master.run.out = out
+            continue
+        if scope.is_cluster:
+            return job, work, scope
         todo = preview(work.steps)
         moved = (name for name, (old, new) in todo.placement.items() if old and new and old != new)
         disturbed = {*scope.vms, *todo.interrupted, *map(vm_name_of, filter(is_vm_resource, moved))}
@@ -197,13 +212,28 @@ def _planned(
         scope, master.run.out = wider, out
 
 
-def _perform_work(job: Job, work: Work) -> Plan:
+def _plan_in_window(
+    plan: Callable[[Job], Work], window: str, start: datetime, seconds: float, job: Job
+) -> Work:
+    """Return the work; raise Refused if waits since ``start`` have left less than ``seconds``."""
+    clock = datetime.fromtimestamp(job.master.world.now())
+    now = max(clock.replace(second=0, microsecond=0), start)
+    if next_start(window, now, seconds) > now:
+        text = f"{job.title} no longer fits into the window {window}; nothing was changed"
+        raise Refused(text, hint="other commands came first; repeat this one")
+    return plan(job)
+
+
+def _perform_work(job: Job, work: Work, awaited: Collection[str]) -> Plan:
     """Perform the steps of ``work``; an error says how to continue."""
+    first, *later = work.steps
+    if not (work.is_task and len(awaited) > 1):  # its tasks for the other VMs may be done
+        first = replace(first, act=busy_vms.first_step(first.act, job, awaited))
     if work.is_task:
         commands.leaves_to_task(job.title)
     try:
         with incidents.told_with_errors(job.master):
-            return perform(job, work.steps)
+            return perform(job, [first, *later])
     except Refused:
         raise
     except KvmhaError as error:

@@ -11,7 +11,7 @@ class Scope:
 
     * ``starts``: it needs memory for its VMs, on hosts that Pacemaker chooses or they already have.
     * ``rearranges``: it changes the VMs' configuration or places, so its plan must stay true.
-    * ``is_cluster``: it may change anything.
+    * ``is_cluster``: it may change anything. It waits for tasks only on its ``vms``.
     """
 
     vms: tuple[str, ...] = ()

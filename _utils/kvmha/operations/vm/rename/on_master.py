@@ -11,6 +11,7 @@ from kvmha.core.plan import DEPLOY, Plan
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.model.vms import Vm
 from kvmha.observing.facts.aspects import Aspect
 from kvmha.operations.vm.relocation.on_node import link_tpm
@@ -29,8 +30,10 @@ def apply(
         if new := next((it.name for it in cluster.vms if vm in it.former_names), ""):
             hint = f"use the new name: salt-run kvmha.rename_vm {new} test=True"
         raise KvmhaError(f"the pillar has no VM {vm!r} with former_names", hint=hint)
-    work = partial(_plan, vm=vm_named(cluster, vm))
-    return run(master, f"the rename of {vm}", work, allow=allow, confirm=confirm, test=test)
+    named = vm_named(cluster, vm)
+    work, scope = partial(_plan, vm=named), Scope((vm, *named.former_names), is_cluster=True)
+    title = f"the rename of {vm}"
+    return run(master, title, work, allow=allow, confirm=confirm, test=test, scope=scope)
 
 
 def _check(job: Job, nodes: list[str]) -> None:

@@ -79,6 +79,11 @@ def holder(folder: str) -> str:
         return ""
 
 
+def holder_with_user(folder: str) -> str:
+    """Return the ``holder`` and the user who has started it, or an empty string."""
+    return caller.started_by(job, _user(folder)) if (job := holder(folder)) else ""
+
+
 def holders(mount: str) -> dict[str, str]:
     """Return VM -> job for the locked VMs on a filesystem, including those not in the pillar."""
     names = sorted(path.stem[1:] for path in Path(mount).glob(".?*.lock") if "@" not in path.name)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from kvmha.core.errors import Problem, Refused
+from kvmha.core.errors import KvmhaError, Problem, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.names import is_vm_resource, vm_name_of
 from kvmha.core.plan import DEPLOY, Plan
@@ -18,6 +18,14 @@ KINDS = (BACKUP, PROOF, RESTORE, IMPORT, MERGE, DISK_MOVE, ADOPTION, INSTALLATIO
 GIVING_WAY = (BACKUP, PROOF)  # other jobs cancel these; the schedule repeats them
 RUNNING, DONE, FAILED, CANCELLED = "running", "done", "failed", "cancelled"
 INTERRUPTED = "interrupted"  # never stored: the process was killed, or its host has failed
+_CODE = "[VM_BUSY]"
+
+
+class Busy(Refused):
+    """Another job has locked the VM."""
+
+    def __str__(self) -> str:
+        return f"{super().__str__()} {_CODE}"
 
 
 @immutable
@@ -85,12 +93,17 @@ def cancellation(vm: str, job: str) -> str:
     return f"{vm} is busy with {job}, which is cancelled"
 
 
-def busy(vm: str, job: str, user: str = "") -> Refused:
+def busy(vm: str, job: str, user: str = "") -> Busy:
     """Return the error for a VM that ``job`` has locked."""
     hint = "repeat the command when that has finished"
     if is_task(job):
         hint = f"wait for it: salt-run kvmha.tasks {vm}; or end it: salt-run kvmha.cancel {vm}"
-    return Refused(f"{vm} is busy with {started_by(job, user)}", hint=hint)
+    return Busy(f"{vm} is busy with {started_by(job, user)}", hint=hint)
+
+
+def is_busy(error: KvmhaError) -> bool:
+    """Return True if ``error`` has the code of ``Busy``: those of nodes arrive without a class."""
+    return any(line.endswith(_CODE) for line in str(error).splitlines())
 
 
 def _with_article(kind: str) -> str:
