@@ -29,6 +29,7 @@ from benchmarks import (
     release,
     report,
     snapshot,
+    verbs,
     vms,
 )
 from kvmha.core import files
@@ -48,7 +49,7 @@ def main() -> int:
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
     known |= {"adopt": _adopt, "hundred": _hundred, "release": _release, "migration": _migration}
-    known |= {"failover": _failover}
+    known |= {"failover": _failover, "verbs": _verbs}
     return known[args.command](args)
 
 
@@ -103,6 +104,11 @@ def _release(args: argparse.Namespace) -> int:
 def _hundred(args: argparse.Namespace) -> int:
     results = hundred.Measured(args.vms)
     return _measured(args, results, lambda: hundred.measure(results, args.runs, _say), hundred.text)
+
+
+def _verbs(args: argparse.Namespace) -> int:
+    results = verbs.Measured(args.vms)
+    return _measured(args, results, lambda: verbs.measure(results, args.runs, _say), verbs.text)
 
 
 def _backup(args: argparse.Namespace) -> int:
@@ -228,6 +234,9 @@ def _parse_arguments() -> argparse.Namespace:
     hundred_parser = names.add_parser("hundred", help="commands and a failover among many VMs")
     hundred_parser.add_argument("--vms", type=int, default=100, help="number of running VMs")
     hundred_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
+    verbs_parser = names.add_parser("verbs", help="create, change, status and plan in pings")
+    verbs_parser.add_argument("--vms", type=int, default=100, help="VMs of the large cluster")
+    verbs_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()

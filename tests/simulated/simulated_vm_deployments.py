@@ -104,6 +104,7 @@ class NodeWithVmDeployments(NodeWithVms):
                 patch.object(on_node.definition, "not_done", lambda *_, **__: []),
                 patch.object(on_node.offers, "is_recorded", lambda *_: True),
                 patch.object(on_node.pending_adoption, "problems", lambda _: ()),
+                patch.object(on_node.processes, "guests", lambda: tuple(self.host.domains)),
                 patch.object(on_node.vlans, "NET", NET),
                 patch.object(on_node, "KVM", NET / "no-kvm"),
             ):

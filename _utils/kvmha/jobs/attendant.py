@@ -21,13 +21,15 @@ class Attendant:
     """``answer`` shows a question and returns the reply; without it, nobody is asked.
 
     ``confirms`` is ``--yes``. ``agreed`` are the lines of the plan that the user has agreed to.
-    ``cluster`` is the one that the command has worked on.
+    ``cluster`` is the one that the command has worked on. ``survey`` has the nodes' plans for a
+    deployment, from its question to its orchestration.
     """
 
     answer: Callable[[str], str] | None = None
     confirms: bool = False
     agreed: frozenset[str] | None = None
     cluster: ClusterSpec | None = None
+    survey: object = None
 
     @property
     def can_be_asked(self) -> bool:

@@ -26,10 +26,12 @@ class Focus:
     With ``any_node``, any node with their filesystems will do for VMs that do not run. Otherwise
     all members are heard then, since one might run such a VM outside the cluster.
     The ``target`` of a move answers the last request too. A move can do without the VMs' hosts.
+    With ``all_nodes``, the requests are for every node whose storage cannot block.
     """
 
     vms: tuple[str, ...] = ()
     any_node: bool = False
+    all_nodes: bool = False
     target: str = ""
     requests: tuple[Mapping[str, Any], ...] = ()
 
@@ -48,6 +50,9 @@ class Focus:
         """Return True if the command could send its requests to ``node``."""
         if not (node.is_quorate and node.runs_pacemaker):
             return False
+        if self.all_nodes:
+            flags = node.require(Crm).flags.values()
+            return node.is_responsive and not any("unclean" in its for its in flags)
         places = [node.require(Crm).resources.get(vm_resource(vm), ()) for vm in self.vms]
         if places and all(places):
             return all(node.name in hosts for hosts in places)
@@ -61,7 +66,7 @@ class Focus:
         is_found = self.vms and all(map(snapshot.hosts, self.vms))
         is_served = self.any_node and any(self.is_served_by(cluster, it) for it in snapshot.nodes)
         is_settled = snapshot.quorate_view and not any(map(snapshot.transition, resources))
-        if is_settled and (is_found or is_served):
+        if is_settled and (is_found or is_served) and not self.all_nodes:
             return {host for resource in resources for host in snapshot.active_on(resource)}
         return {node.name for node in cluster.nodes}
 

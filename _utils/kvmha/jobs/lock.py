@@ -50,15 +50,20 @@ class Ticket:
 
 @dataclass
 class _Held:
-    """This process's ``ticket``, its ``file``, and the ``stream`` that has its lock."""
+    """This process's ``ticket``, its ``file``, and the ``stream`` that has its lock.
+
+    ``earlier`` are the texts of all tickets that the queue had before, also of ended commands.
+    """
 
     stream: BinaryIO
     file: Path
     ticket: Ticket
+    earlier: tuple[str | None, ...] = ()
 
 
 # Closing any descriptor of a file ends the process's locks on it, so each is opened only once.
 _held: dict[Path, _Held] = {}
+_released: dict[Path, Ticket] = {}
 
 
 def acquire(master: Master, cluster: ClusterSpec, job: str, scope: Scope = CLUSTER) -> None:
@@ -104,7 +109,17 @@ def keep_only_vms() -> None:
 def release() -> None:
     """Unlock all that this process has locked. The next command removes the ticket's file."""
     while _held:
-        _held.popitem()[1].stream.close()
+        path, held = _held.popitem()
+        _released[path] = held.ticket
+        held.stream.close()
+
+
+def follows_own_turn() -> bool:
+    """Return True if no other command was in the queue during this process's last turn or since."""
+    return any(
+        path in _released and held.earlier == (records.text_of(_released[path]),)
+        for path, held in _held.items()
+    )
 
 
 def holder(master: Master, cluster: ClusterSpec) -> str:
@@ -132,7 +147,7 @@ def _join(path: Path, ticket: Ticket) -> None:
     files.make_folder(folder, mode=0o700)
     held = _held[path] = _Held(files.opened(path, "append"), folder, ticket)
     with _counter(path, held.stream):
-        number = _COUNTER + 1
+        number, held.earlier = _COUNTER + 1, tuple(map(files.read, _files(path)))
         for file in _files(path):
             if _is_locked(held.stream, file):
                 number = int(file.name) + 1

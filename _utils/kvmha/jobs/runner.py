@@ -15,7 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.names import confirmation, is_vm_resource, names_in, vm_name_of
 from kvmha.core.plan import Disruption, Plan
-from kvmha.jobs import attendant, busy_vms, incidents, lock, progress
+from kvmha.jobs import agreed_plan, attendant, busy_vms, incidents, lock, progress
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import commands
@@ -113,7 +113,8 @@ def run(
 
     Nothing is locked while the job waits for the maintenance window (``window``), for the user's
     answer, or for a task on one of its VMs. After each such wait, the work is planned and checked
-    again. See ``Job`` for ``needs`` and ``focus``.
+    again, unless a quick look after the answer shows no change. See ``Job`` for ``needs`` and
+    ``focus``.
     """
     given: dict[str, Any] = {"node": node, "needs": needs, "focus": focus}
     user, out = attendant.current(), master.run.out
@@ -141,14 +142,12 @@ def run(
     if test:
         how = f"add confirm={confirmation(work.confirm)}" if work.confirm else "leave out test=True"
         return todo.noted(work.proceed or f"to proceed, {how}").to_dict()
-    if work.confirm and asks and not user.can_be_asked:  # it began again after the user agreed
+    if work.confirm and asks:
         confirm = work.confirm
-    elif work.confirm and asks:
-        lock.release()
-        text = f"{todo.text()}\nThis {work.effect}."
-        user.ask(text, _effects(todo), todo.disruption, work.confirm)
-        master.run.out = out
-        return again(confirm=work.confirm, allow=allow, window=window)
+        # It cannot be asked if the command began again after the answer.
+        if user.can_be_asked and not _holds_after_answer(job, work, todo, scope, window):
+            master.run.out = out
+            return again(confirm=confirm, allow=allow, window=window)
     if user.confirms and not confirm:
         confirm = _confirmation_for_yes(work, focus)
     if work.confirm:
@@ -210,6 +209,17 @@ def _planned(
         if test or disturbed == {*scope.vms} or lock.covers(wider):
             return job, work, wider
         scope, master.run.out = wider, out
+
+
+def _holds_after_answer(job: Job, work: Work, todo: Plan, scope: Scope, window: str) -> bool:
+    """Ask the user, with nothing locked; return True if ``work`` needs no new plan."""
+    lock.release()
+    text = f"{todo.text()}\nThis {work.effect}."
+    attendant.current().ask(text, _effects(todo), todo.disruption, work.confirm)
+    if window:
+        return False
+    lock.acquire(job.master, job.cluster, job.title, scope)
+    return agreed_plan.still_holds(job.nodes, job.snapshot)
 
 
 def _plan_in_window(

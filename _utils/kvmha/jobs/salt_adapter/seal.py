@@ -8,6 +8,7 @@ Fernet key, and RSA-PSS signs both parts. No caller can choose a key.
 from __future__ import annotations
 
 import base64
+import functools
 import json
 import time
 import zlib
@@ -56,7 +57,7 @@ class Keys:
 
     def seal(self, data: Any) -> str:
         """Encrypt JSON-serializable ``data`` for the peer, sign it, and return it as text."""
-        from cryptography.fernet import Fernet  # noqa: PLC0415 - see ``_key``
+        from cryptography.fernet import Fernet  # noqa: PLC0415 - see ``_parsed``
 
         key, (oaep, *pss) = Fernet.generate_key(), _paddings()
         token = Fernet(key).encrypt(zlib.compress(json.dumps(data, default=str).encode()))
@@ -98,6 +99,15 @@ class Keys:
 
 
 def _key(path: Path) -> Any:
+    try:
+        return _parsed(path.read_bytes())
+    except (OSError, TypeError, ValueError) as error:
+        raise KvmhaError(f"the Salt key {path} cannot be used: {error}") from None
+
+
+@functools.lru_cache
+def _parsed(data: bytes) -> Any:
+    """Checking a private key takes a tenth of a second."""
     try:  # Salt may have been built with another library
         from cryptography.hazmat.primitives import serialization  # noqa: PLC0415
     except ImportError:
@@ -106,13 +116,9 @@ def _key(path: Path) -> Any:
             "docs/how-to/nodes.md#python-for-salt"
         )
         raise KvmhaError("backups need the package cryptography", hint=hint) from None
-    try:
-        data = path.read_bytes()
-        if b"PRIVATE KEY" in data:
-            return serialization.load_pem_private_key(data, None)
-        return serialization.load_pem_public_key(data)
-    except (OSError, TypeError, ValueError) as error:
-        raise KvmhaError(f"the Salt key {path} cannot be used: {error}") from None
+    if b"PRIVATE KEY" in data:
+        return serialization.load_pem_private_key(data, None)
+    return serialization.load_pem_public_key(data)
 
 
 def _paddings() -> tuple[Any, Any, Any]:

@@ -68,13 +68,14 @@ def await_transitions(look: Look, seconds: float) -> None:
     """Wait up to ``seconds`` while Pacemaker starts, stops or migrates a resource.
 
     Unlike ``pacemaker.settle``, this runs no scheduler, and returns at once without Pacemaker.
+    All nodes poll at once, and each query costs more with each VM.
     """
 
     def under_way() -> str:
         return ", ".join(pacemaker.status(look.runner, timeout=look.seconds)["transitions"])
 
     with suppress(KvmhaError):  # the look that follows reports it
-        eventually(under_way, timeout=seconds, interval=2)  # all nodes poll at once
+        eventually(under_way, timeout=seconds, interval=min(2, 0.3 + len(look.spec.vms) / 100))
 
 
 def hypervisor(look: Look) -> Hypervisor:

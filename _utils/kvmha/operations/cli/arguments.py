@@ -66,7 +66,7 @@ def declare(parser: Parser, verb: Verb) -> None:
     if verb.files is not None:
         parser.add_argument("files", nargs="*", metavar=FILE, help=verb.files)
         usage.append(f"[{FILE}...]")
-    if verb.function == "deploy" or any(it.name == "confirm" for it in verb.parameters):
+    if any(it.name in ("confirm", "allow") for it in verb.parameters) and verb.function != "plan":
         text = "Confirm without a question. Does not replace --allow."
         parser.add_argument("--yes", action="store_true", help=text)
     parser.usage = " ".join([*usage, "[--OPTION [VALUE] | OPTION=VALUE]..."])

@@ -130,9 +130,11 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         given, options = arguments.parse(parser, verb, words, verbs)
         if name == "check" and options.files and not given:
             return _check(options)
-        from kvmha.operations.cli.salt_run import run
+        from kvmha.core.read_only import is_promised
+        from kvmha.operations.cli import salt_run
 
-        run(arguments.for_salt(verb, given, options), options)
+        call = salt_run.look if is_promised(verb.description) else salt_run.run
+        call(arguments.for_salt(verb, given, options), options)
     elif name in HOST_VERBS:
         options = parser.parse_args([f"--{it}" if it.startswith("minion=") else it for it in words])
         from kvmha.operations.cli.salt_run import run_on_hosts

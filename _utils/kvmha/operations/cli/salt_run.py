@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from importlib import import_module
 from importlib.util import find_spec
+from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
@@ -23,7 +24,7 @@ from kvmha.operations.cli.arguments import is_on_terminal
 
 def run(words: Sequence[str], options: argparse.Namespace) -> None:
     """Do what ``salt-run`` does with ``words``; a failure ends the process."""
-    with _as_salt_run(words, options):
+    with _as_salt_run(words, options, "salt.scripts", "salt.runner"):
         from salt.scripts import salt_run
 
         salt_run()
@@ -32,33 +33,65 @@ def run(words: Sequence[str], options: argparse.Namespace) -> None:
         raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
 
 
+def look(words: Sequence[str], options: argparse.Namespace) -> None:
+    """Call a runner function that changes nothing, and end the process.
+
+    It needs no job of its own, for which ``salt-run`` would load every runner and a whole minion.
+    """
+    with _as_salt_run(words, options):
+        from salt.loader import runner, utils
+        from salt.utils.args import parse_input
+
+        opts = _configuration()
+        runners = runner(opts, utils=utils(opts), context={})
+        if opts["fun"] not in runners:
+            raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
+        args, kwargs = parse_input(opts["arg"], condition=False, no_parse=opts.get("no_parse"))
+        answer = runners[opts["fun"]](*args, **kwargs)
+        form = answer if isinstance(answer, dict) else {}
+        _end(opts, answer, form.get("retcode", 0), form.get("outputter"))
+
+
 def run_on_hosts(verb: str, options: argparse.Namespace) -> None:
     """Have the hosts perform a verb that is no runner function, and end the process."""
     with _as_salt_run([], options):
-        from salt.cli.run import SaltRun
-        from salt.output import display_output
-        from salt.utils.verify import check_user
-
         from kvmha.operations.cli.on_master import perform
 
-        salt_run = SaltRun()
-        salt_run.parse_args()
-        opts = salt_run.config
-        if not check_user(opts["user"]):
-            raise KvmhaError("this command needs root", hint="run it with sudo")
+        opts = _configuration()
         answer = perform(opts, verb, options)
         status = answer["retcode"]
         text = "\n".join(answer["problems" if status else "lines"])
-        display_output(answer if options.out else as_typed(text), opts=opts)
-        salt_run.exit(status)
+        _end(opts, answer if options.out else as_typed(text), status)
+
+
+def _configuration() -> dict[str, Any]:
+    """Return the options of ``salt-run``, and become the master's user as it does."""
+    from salt.cli.run import SaltRun
+    from salt.utils.verify import check_user
+
+    parser = SaltRun()
+    parser.parse_args()
+    opts: dict[str, Any] = parser.config
+    if not check_user(opts["user"]):
+        raise KvmhaError("this command needs root", hint="run it with sudo")
+    return opts
+
+
+def _end(opts: dict[str, Any], answer: object, status: int, outputter: str | None = None) -> None:
+    from salt.output import display_output
+
+    display_output(answer, opts.get("output", outputter), opts)
+    sys.exit(status)
 
 
 @contextmanager
-def _as_salt_run(words: Sequence[str], options: argparse.Namespace) -> Iterator[None]:
+def _as_salt_run(
+    words: Sequence[str], options: argparse.Namespace, *modules: str
+) -> Iterator[None]:
     if not find_spec("salt"):
         hint = "use the command on the Salt master; only kvmha check FILE works without one"
         raise KvmhaError(f"{sys.executable} has no Salt", hint=hint)
-    _import_salt()
+    _import_salt("salt.cli.run", "salt.client", *modules)
     passed = {"out": options.out, "config-dir": options.config_dir, "log-level": options.log_level}
     # By this name, runner functions know that the call is local: see ``own_path``.
     sys.argv = ["salt-run", *(f"--{key}={it}" for key, it in passed.items() if it), *words]
@@ -78,10 +111,10 @@ def _as_salt_run(words: Sequence[str], options: argparse.Namespace) -> Iterator[
             completion.remember(config, cluster.cluster.name, names)
 
 
-def _import_salt() -> None:
+def _import_salt(*modules: str) -> None:
     """Keep the garbage collector off Salt's code. That saves the time which the parser took."""
     with seldom_collected():
-        for name in ("salt.scripts", "salt.cli.run", "salt.runner"):
+        for name in modules:
             import_module(name)
         gc.freeze()
 

@@ -11,6 +11,7 @@ from kvmha.jobs.deployed import note_if_new
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.operations.deployment import planner
 from kvmha.operations.plans import preview
+from kvmha.operations.steps import surveying
 
 
 def ask(
@@ -30,6 +31,7 @@ def ask(
     data = planner.plan(master, spec, allow)
     if data["problems"] or (allow and data["refused"]):
         raise Refused(preview.refusal(data, details=details))
+    surveying.keep_for_answer(master)
     text = preview.text(data | {"permission": "Your answer gives it."}, details=details)
     if not data["changes"]:
         user.agreed = frozenset(preview.effects(data))

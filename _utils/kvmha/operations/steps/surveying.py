@@ -8,8 +8,9 @@ from typing import Any
 
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Problem
+from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
-from kvmha.jobs import draft, gather
+from kvmha.jobs import agreed_plan, attendant, draft, gather
 from kvmha.jobs.absence import is_fenced
 from kvmha.jobs.lock import wait_until_idle
 from kvmha.jobs.nodes import SILENT, Nodes, Wait
@@ -28,6 +29,20 @@ from kvmha.stack.pillar import load_own
 
 _Answers = Mapping[str, Answer | Unknown]
 _PING = 5.0  # seconds for an offline host to show that it is up
+
+
+@immutable
+class _Shown:
+    """The nodes' answers for the ``pillar`` of this digest, and whether they plan new leases."""
+
+    pillar: str
+    seen: Survey
+    begins_leases: bool
+
+    def holds(self, nodes: Nodes) -> bool:
+        """Return True if the answers can be used again."""
+        is_complete = self.pillar == nodes.pillar and not self.seen.failures
+        return is_complete and agreed_plan.still_holds(nodes, self.seen.snapshot)
 
 
 def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
@@ -51,9 +66,26 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
 
     This waits for state runs left over from a killed run. It does not wait for hosts that are
     offline or out of service, except for the host named in ``needed``. A minion that does not
-    respond is waited for only once.
+    respond is waited for only once. A survey from ``keep_for_answer`` is used if it still holds.
     """
-    nodes, known = Nodes.of(master, pillar, cluster), members.nodes(master.opts)
+    nodes, user = Nodes.of(master, pillar, cluster), attendant.current()
+    shown, user.survey = user.survey, None
+    if not (isinstance(shown, _Shown) and shown.holds(nodes)):
+        shown = _survey(nodes, cluster, needed)
+    master.run.records[_Shown] = shown
+    seen, master.run.begins_leases = shown.seen, shown.begins_leases
+    master.run.in_use = seen.in_use
+    master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))
+    return seen
+
+
+def keep_for_answer(master: Master) -> None:
+    """Keep this run's survey for the next ``observe``, which follows the user's answer."""
+    attendant.current().survey = master.run.records.get(_Shown)
+
+
+def _survey(nodes: Nodes, cluster: ClusterSpec, needed: str) -> _Shown:
+    master, known = nodes.master, members.nodes(nodes.master.opts)
     master.sync(cluster, [node.name for node in cluster.nodes if node.minion_id not in known])
     seen = _when_idle(nodes, cluster, needed, "")
     unheard = [problem.place for problem in seen.failures if problem.code == "NODE_SILENT"]
@@ -63,12 +95,10 @@ def observe(master: Master, cluster: ClusterSpec, pillar: str, needed: str = "")
         master.sync(cluster, stale)
         seen = _when_idle(nodes, cluster, needed, "", unheard)
     awaits_leases = members.awaits_leases(master.config_folder, cluster)
-    master.run.begins_leases = awaits_leases and default_leases.can_begin(cluster, seen.answers)
-    if master.run.begins_leases:  # the nodes learn that from the master's record, after the plan
+    begins_leases = awaits_leases and default_leases.can_begin(cluster, seen.answers)
+    if begins_leases:  # the nodes learn that from the master's record, after the plan
         seen = _when_idle(nodes, cluster, needed, "virtlockd", unheard)
-    master.run.in_use = seen.in_use
-    master.run.is_new = not (seen.failures or any(it.was_node for it in seen.answers.values()))
-    return seen
+    return _Shown(nodes.pillar, seen, begins_leases)
 
 
 def observe_again(

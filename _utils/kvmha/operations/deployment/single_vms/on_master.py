@@ -15,9 +15,9 @@ from kvmha.core.immutable import immutable
 from kvmha.core.names import vm_name_of, vm_resource
 from kvmha.core.plan import DEPLOY, Action, Change, Disruption, Plan
 from kvmha.core.printable import some
-from kvmha.core.secrets import REFERENCE
 from kvmha.jobs import deployed, health, lock
 from kvmha.jobs.deployed import LastDocument
+from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.nodes import Nodes
 from kvmha.jobs.runner import JobStep, Work, command_line, in_sequence, run
@@ -31,14 +31,13 @@ from kvmha.observing.problems import gates
 from kvmha.operations.config_backup.on_master import around_change
 from kvmha.operations.deployment.running_vms import disks_in_use
 from kvmha.operations.deployment.single_vms import on_node, scope
+from kvmha.operations.deployment.single_vms import steps as vm_steps
 from kvmha.operations.deployment.single_vms.on_node import NodePlans, Request
 from kvmha.operations.deployment.single_vms.scope import Document
-from kvmha.operations.steps.stages import steps as steps_of
 from kvmha.operations.vm.migration.on_master import failing_moves
 from kvmha.operations.vm.migration.starts import failing_restarts
 from kvmha.operations.vm.relocation.plan import is_relocation
 from kvmha.stack.pillar import load
-from kvmha.stack.pillar.document import texts_in
 from kvmha.stack.pillar.origins import described
 from kvmha.stack.stages import node_steps
 from kvmha.stack.stages.steps import Kind, NodeStep
@@ -47,7 +46,6 @@ from kvmha.stack.vms.domain.desired_installer import task_changes
 
 _SETTLE = 30  # seconds that the nodes wait for Pacemaker in one job
 _MOST = 5  # names in a note
-_HOST_COPIES = (node_steps.METRICS.id, node_steps.BACKUPS.id)  # these store the document
 
 
 @immutable
@@ -125,6 +123,8 @@ def deploy(
         deployment = Deployment(job, order, last)
         return order.extend(deployment, deployment.work())
 
+    request = vm_steps.expected(last, document, order.vms)
+    secrets = vm_steps.use_secrets(order.draft, order.vms)
     return run(
         _sending(master, document),
         order.title,
@@ -133,6 +133,7 @@ def deploy(
         confirm=confirm,
         test=test,
         needs=gates.gate("storage").needs,
+        focus=Focus(order.vms, all_nodes=True).asking(on_node.plan_steps, request, secrets),
         scope=scope_of(order.vms),
     )
 
@@ -231,9 +232,19 @@ class Deployment:
         return all(it.id in plans and not plans[it.id] for it in self._steps if it.is_once)
 
     def _ask_for_plans(self, nodes: Sequence[str]) -> None:
-        own = [it for vm, it in scope.entries(self.order.draft).items() if vm in self.order.vms]
-        has_secrets = any(REFERENCE in text for text in texts_in(own))
-        self.answers = self.job.ask_each(nodes, on_node.plan_steps, self._request, has_secrets)
+        """Take the plans that came with the first look where they fit; ask for the others."""
+        job, request, vms = self.job, self._request, self.order.vms
+        expected = vm_steps.expected(self.last, job.master.document(None), vms)
+        secrets, ready = vm_steps.use_secrets(self.order.draft, vms), {}
+        if replace(expected, leader=request.leader) == request:
+            ready = {
+                node: it
+                for node, it in job.answered(on_node.plan_steps, expected, secrets).items()
+                if isinstance(it, NodePlans) and it.is_leader == (node == request.leader)
+            }
+        if others := [node for node in nodes if node not in ready]:
+            ready |= job.nodes.ask_each(others, on_node.plan_steps, request, secrets)
+        self.answers = {node: ready[node] for node in nodes}
 
     @property
     def reused(self) -> tuple[str, ...]:
@@ -255,20 +266,8 @@ class Deployment:
 
     @cached_property
     def _steps(self) -> list[NodeStep]:
-        """The steps of the table that these VMs can need, in its order."""
-        cluster, vms = self.job.cluster, self.order.vms
-        ids = {node_steps.LABELLED, node_steps.VMS_RUN, *_HOST_COPIES}
-        if scope.may_need_packages(load(self.last.document), cluster, vms):
-            ids.add(node_steps.PACKAGES.id)
-        listed = [
-            step
-            for step in steps_of(cluster)
-            if step.id in ids
-            or step.arguments.get("vm") in vms
-            or step.kind in (Kind.DISKS, Kind.LIVE)
-        ]
         removed = (vm for vm in self._leaving if vm_resource(vm) in self._resources)
-        return [*listed, *map(node_steps.absent_vm, removed)]
+        return vm_steps.needed(self.last, self.job.cluster, self.order.vms, removed)
 
     @property
     def _leaving(self) -> tuple[str, ...]:
@@ -303,7 +302,7 @@ class Deployment:
         reason = f"{', '.join(stale)}: has another pillar than the one that was last deployed"
         self.order.refuse([reason] if stale else [])
         self.order.refuse([*self._long_work(todo), *self._drift()])
-        if any(it.action is Action.CREATE and it.at.kind == LIVE for it in todo.changes):
+        if _plugs_existing_disk(todo):
             job.look(job.needs | {Aspect.RESTARTS})
             refuse(texts(disks_in_use(job.snapshot, todo.changes)))
         rewritten = {
@@ -366,7 +365,7 @@ class Deployment:
 
     @property
     def _has_copies(self) -> bool:
-        return any(self._pending(it) for it in self._steps if it.id in _HOST_COPIES)
+        return any(self._pending(it) for it in self._steps if it.id in vm_steps.HOST_COPIES)
 
     def _due(self, steps: Sequence[NodeStep]) -> dict[str, list[str]]:
         """Return node -> the IDs of those ``steps`` that it has to run."""
@@ -458,6 +457,14 @@ def _shown(plan: Plan) -> Plan:
     return replace(
         plan, changes=tuple(changes.values()), notes=(), pending=tuple(dict.fromkeys(plan.pending))
     )
+
+
+def _plugs_existing_disk(todo: Plan) -> bool:
+    """Return True if ``todo`` gives a running VM a disk that another guest might use."""
+    created = [it for it in todo.changes if it.action is Action.CREATE]
+    new = tuple(f"/{it.at.name}/{it.at.label}" for it in created if it.at.element == "file")
+    plugged = (str(it.new) for it in created if (it.at.kind, it.at.element) == (LIVE, "disk"))
+    return any(not path.endswith(new) for path in plugged)
 
 
 def _moves(todo: Plan) -> bool:

@@ -29,7 +29,7 @@ from kvmha.stack.vm_backup.desired import TIMER
 from kvmha.stack.vms.actions.definition import definition, offers, vlans
 from kvmha.stack.vms.files import pending_adoption
 from kvmha.stack.vms.files.tasks.lock import refuse_busy
-from kvmha.stack.vms.libvirt import security_drivers
+from kvmha.stack.vms.libvirt import processes, security_drivers
 
 KVM = Path("/dev/kvm")
 
@@ -38,9 +38,10 @@ KVM = Path("/dev/kvm")
 class Request:
     """The ``vms`` of a deployment, and the IDs of the ``steps`` to plan or apply.
 
-    Only the ``leader`` takes the steps that run once. The VMs that are ``leaving`` are not in the
-    document, and count as absent. Those that are ``new`` have no resource yet. The hosts' copies
-    of the pillar may differ in the VMs of ``unfinished`` deployments.
+    Only the ``leader`` takes the steps that run once; if it is empty, a host of the VMs plans them.
+    The VMs that are ``leaving`` are not in the document, and count as absent. Those that are
+    ``new`` have no resource yet. The hosts' copies of the pillar may differ in the VMs of
+    ``unfinished`` deployments.
     """
 
     vms: tuple[str, ...]
@@ -59,6 +60,7 @@ class NodePlans:
     * ``reused``: the new VMs whose folder already has a domain XML.
     * ``is_recorded``: False if a new VM needs a current record of this host's hardware.
     * ``has_other_pillar``: whether the host's own copy of the pillar differs beyond these VMs.
+    * ``is_leader``: whether the plans include the steps that run once.
     """
 
     plans: Mapping[str, Plan] = field(default_factory=dict)
@@ -68,6 +70,7 @@ class NodePlans:
     reused: tuple[str, ...] = ()
     is_recorded: bool = True
     has_other_pillar: bool = False
+    is_leader: bool = False
 
 
 @immutable
@@ -89,6 +92,8 @@ class _ContextOfVms(StepContext):
 def plan_steps(here: NodeContext, request: Request, renews_secrets: bool = False) -> NodePlans:
     """Return this node's plans. With ``renews_secrets``, first fetch ``kvmha_secrets``."""
     minion = _with_current_secrets(here.minion) if renews_secrets else here.minion
+    if not request.leader and {*request.vms} & {*processes.guests()}:
+        request = replace(request, leader=here.node)
     own, plans, problems = _only(here.cluster, request.vms), {}, []
     with query_cache():
         for step, context in _steps(minion, here.node, request):
@@ -111,6 +116,7 @@ def plan_steps(here: NodeContext, request: Request, renews_secrets: bool = False
         tuple(vm.name for vm in stored if vm.name in request.new and files.read(xml_path(own, vm))),
         not request.new or offers.is_recorded(here.runner, here.cluster, here.node),
         _has_other_pillar(minion, request),
+        here.node == request.leader,
     )
 
 
