@@ -11,12 +11,14 @@ from typing import Any
 
 from benchmarks.figures import Cell, Target, cells_to_dict, ratio, table
 from benchmarks.hundred import FEW, PING
+from kvmha.core.wait import pause
 from lab.model import CHECKOUT
 from tests.cluster.many_vms import ManyVms
 from tests.pieces import pillars
 from tests.pieces.catalog import MANY_VMS
 
 VM = "measured"
+_REST = 1.0  # seconds; a command ends while the nodes still store its history
 GOALS = {"status": 2.0, "plan": 3.0, "create": 6.0, "memory": 4.0, "disk": 4.0}  # in pings
 GROWTH_GOAL, _OF_ONE_VM = 1.5, ("create", "memory", "disk")
 
@@ -42,20 +44,18 @@ def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
             if count:
                 cluster.deploy(count)
                 for _ in range(runs):
-                    _round(cluster, cells)
+                    _round(cluster, cells, views=count == FEW)
                 say(text(results))
 
 
-def _round(cluster: ManyVms, cells: dict[str, Cell]) -> None:
+def _round(cluster: ManyVms, cells: dict[str, Cell], *, views: bool) -> None:
     settings = {**pillars.many_vms(1)["kvmha"]["vms"][0], "stop_timeout": "10s"}
     del settings["name"]
     kvmha = shlex.quote(str(CHECKOUT / "_bin/kvmha"))
-    lines = {
-        PING: f"salt '*' {PING}",
-        "status": f"{kvmha} status",
-        "salt-run status": "salt-run kvmha.status",
-        "plan": f"{kvmha} plan",
-        "salt-run plan": "salt-run kvmha.plan",
+    lines = {PING: f"salt '*' {PING}"}
+    for view in ("status", "plan") if views else ():
+        lines |= {view: f"{kvmha} {view}", f"salt-run {view}": f"salt-run kvmha.{view}"}
+    lines |= {
         "create": f"{kvmha} create-vm {VM} --settings {shlex.quote(json.dumps(settings))}",
         "memory": f"{kvmha} set-vm {VM} --memory 48MiB",
         "disk": f"{kvmha} set-vm {VM} --disk 1MiB,8MiB",
@@ -63,6 +63,7 @@ def _round(cluster: ManyVms, cells: dict[str, Cell]) -> None:
     }
     for name, line in lines.items():
         cluster.settle()
+        pause(_REST)
         cells[name].seconds.append(cluster.lab.master.run(line).seconds)
 
 
@@ -71,7 +72,7 @@ def text(results: Measured) -> str:
     few, many, rows, goals = results.few, results.many, [], []
     for name in list(few):
         pings = [ratio(it[name].median, it[PING].median) for it in (few, many)]
-        growth = ratio(many[name].median, few[name].median)
+        growth = ratio(pings[1], pings[0])  # the guests slow down a ping, too
         shown = [f"{it:.2f}" if it else "-" for it in (*pings, growth)]
         rows.append([name, few[name].shown(), many[name].shown(), *shown])
         if name in GOALS:
