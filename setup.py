@@ -10,7 +10,7 @@ from setuptools.command.build_py import build_py
 
 HERE = Path(__file__).parent
 FOLDERS = (
-    *("_modules", "_states", "_runners", "_pillar", "_executors"),
+    *("_modules", "_states", "_runners", "_pillar", "_executors", "_grains"),
     *("_bin", "_utils/kvmha", "salt/kvmha"),
 )
 

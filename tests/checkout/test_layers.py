@@ -13,7 +13,7 @@ from pathlib import Path
 from tests.conftest import ROOT
 
 LIBRARY = ROOT / "_utils" / "kvmha"
-SALT_FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors")
+SALT_FOLDERS = ("_modules", "_states", "_runners", "_pillar", "_executors", "_grains")
 CODE = ("_utils", *SALT_FOLDERS, "lab", "benchmarks", "scripts")
 
 # What reaches outside of the process.

@@ -7,7 +7,7 @@ import ast
 from tests.conftest import ROOT
 from tests.support.check_all import check_all
 
-FOLDERS = ("_modules", "_states", "_runners")
+FOLDERS = ("_modules", "_states", "_runners", "_grains")
 FILES = [path for folder in FOLDERS for path in sorted((ROOT / folder).glob("*.py"))]
 FILES += [ROOT / "_utils/kvmha/__init__.py"]
 

@@ -29,6 +29,7 @@ from tests.simulated.cluster_model import Violation
 from tests.simulated.simulated_vms import NodeWithVms
 
 NET = Path(__file__).with_name("bridges")  # stands in for /sys/class/net
+IMAGE_BYTES = 1 << 30
 
 
 class NodeWithVmDeployments(NodeWithVms):
@@ -53,6 +54,10 @@ class NodeWithVmDeployments(NodeWithVms):
             done = plan_files(domain)
             self.cluster.files += [it.address.removeprefix("file:") for it in done.changes]
             return done
+
+        def image_bytes(_minion: Any, vm: Any, _plans: Any) -> int:
+            is_copied = any(it.source for it in vm.disks) and self.libvirt_domain__plan(vm.name)
+            return IMAGE_BYTES if is_copied and is_copied["changes"] else 0
 
         def plan_disks(disks: Disks) -> Plan:
             running = (vm.name for vm in disks.here.cluster.vms if vm.name in self.host.domains)
@@ -104,6 +109,7 @@ class NodeWithVmDeployments(NodeWithVms):
                 patch.object(on_node.definition, "not_done", lambda *_, **__: []),
                 patch.object(on_node.offers, "is_recorded", lambda *_: True),
                 patch.object(on_node.pending_adoption, "problems", lambda _: ()),
+                patch.object(on_node, "_image_bytes", image_bytes),
                 patch.object(on_node.processes, "guests", lambda: tuple(self.host.domains)),
                 patch.object(on_node.vlans, "NET", NET),
                 patch.object(on_node, "KVM", NET / "no-kvm"),

@@ -96,6 +96,55 @@ def test_a_yes_does_not_cover_what_has_changed_meanwhile(site_with, changed, com
     assert "the preview did not show" in outcome.problems[0] and host_of_web1(site)
 
 
+def _steps_after_the_answer(site, command, meanwhile):
+    """Return the outcome of ``command``, and the functions that the nodes ran after the answer."""
+    world, names = site.world(), []
+    real = world.cmd
+
+    def cmd(minions, function, kwargs):
+        names.append(kwargs.get("name", function).rpartition(".")[2])
+        return real(minions, function, kwargs)
+
+    def answer(_question):
+        with attendant.present(Attendant()):
+            meanwhile(site)
+        names.clear()
+        return "y"
+
+    world.cmd = cmd
+    with attendant.present(Attendant(answer)):
+        return site.type(command, world), names
+
+
+def _wait(site):
+    site.cluster.time += 301
+
+
+def _lose_a_mount(site):
+    next(it for it in site.cluster.hosts.values() if not it.domains).mounts.clear()
+
+
+@pytest.mark.parametrize(
+    ("command", "plan"), [("stop_vm web1", "first_look"), ("deploy", "survey")]
+)
+@pytest.mark.parametrize(
+    ("meanwhile", "plans_again"),
+    [
+        (lambda _: None, False),
+        (_wait, True),
+        (_lose_a_mount, True),
+        (lambda site: site.type("snapshot_vm db1"), True),
+    ],
+)
+def test_only_a_change_or_a_late_answer_causes_a_second_plan(
+    site_with, changed, *, command, plan, meanwhile, plans_again
+):
+    site = site_with()
+    site.document = changed(site.document, REMOVED if command == "deploy" else {})
+    _, names = _steps_after_the_answer(site, command, meanwhile)
+    assert (plan in names[:2]) == plans_again, names
+
+
 @pytest.mark.parametrize(
     "command", ["stop_vm web1 test=True", "stop_vm web1 confirm=web1", "snapshot_vm db1", "deploy"]
 )

@@ -13,6 +13,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.jobs import attendant, lock
 from kvmha.jobs.attendant import Attendant
 from kvmha.jobs.deployed import last_document
+from kvmha.jobs.scope import Scope
 from kvmha.operations.deployment.single_vms.scope import entries
 from kvmha.stack.pacemaker.cib import document as cib
 from kvmha.stack.pacemaker.cib import merge, room, settings
@@ -34,6 +35,7 @@ CLUSTER = {
     },
 }
 CREATE, CHANGE = "create_vm new1 disk=1MiB", "set_vm app1 disk=1MiB,2MiB tags=prod"
+FROM_IMAGE = "create_vm big disk=1GiB image=/srv/vmstore/images/leap.qcow2"
 DELETE = "delete_vm app2 confirm=app2 allow=data_loss"
 TEN = (
     CREATE,
@@ -126,7 +128,7 @@ def test_each_of_ten_is_killed_after_a_step_and_continued(site, step):
     assert_ten_are_done(site, target)
 
 
-@pytest.mark.parametrize("command", [CREATE, CHANGE, DELETE])
+@pytest.mark.parametrize("command", [CREATE, FROM_IMAGE, CHANGE, DELETE])
 def test_a_killed_deployment_holds_up_no_other_vm(deployed, command):
     whole = deployed.copy()
     world = whole.world()
@@ -139,6 +141,44 @@ def test_a_killed_deployment_holds_up_no_other_vm(deployed, command):
         assert hosts(site).keys() == {*hosts(whole), "new2"}
         assert site.cluster.stopped == whole.cluster.stopped
         assert_all_agree(site)
+
+
+def during_the_copy(site, meanwhile):
+    """Return the outcome of FROM_IMAGE, with ``meanwhile`` called just before the node copies."""
+    world = site.world()
+    real = world.cmd
+
+    def cmd(minions, function, kwargs):
+        scopes = [held.ticket.scope for held in lock._held.values()]
+        if function == "kvmha_job.act" and scopes[0].copies:
+            meanwhile(scopes[0])
+        return real(minions, function, kwargs)
+
+    world.cmd = cmd
+    return site.type(FROM_IMAGE, world)
+
+
+def test_the_copy_of_a_large_image_holds_up_only_other_copies(site):
+    scopes = []
+    assert during_the_copy(site, scopes.append).problems == []
+    (held,) = scopes
+    assert not held.excludes(Scope(("new1",), starts=True, rearranges=True))
+    assert held.excludes(Scope(("new1",), copies=True)) and held.excludes(Scope(("big",)))
+    assert "big" in hosts(site)
+    assert_all_agree(site)
+
+
+def test_a_vm_that_is_edited_during_its_copy_is_not_deployed(site):
+    path = site.folder / "vms/big.yaml"
+    outcome = during_the_copy(site, lambda _: path.write_text(f"{path.read_text()}vcpus: 2\n"))
+    assert "big: changed in the pillar" in outcome.problems[0] and "big" not in hosts(site)
+
+
+def test_creations_from_large_images_run_beside_other_commands(site):
+    commands = [FROM_IMAGE, FROM_IMAGE.replace("big", "huge"), CREATE, CHANGE, DELETE]
+    assert together(site, commands, seed=1).problems == {}
+    assert {"big", "huge", "new1"} <= hosts(site).keys()
+    assert_all_agree(site)
 
 
 def test_a_command_for_the_cluster_runs_alone_between_commands_for_vms(site):

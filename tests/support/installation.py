@@ -11,7 +11,7 @@ from pathlib import Path
 from tests.conftest import ROOT
 
 _FOLDERS = (
-    *("_modules", "_states", "_runners", "_pillar", "_executors", "_utils"),
+    *("_modules", "_states", "_runners", "_pillar", "_executors", "_grains", "_utils"),
     *("salt", "pillar", "formulas", "packaging", "scripts", "_bin"),
 )
 _PIP = (sys.executable, "-m", "pip", "--quiet")

@@ -11,6 +11,7 @@ class Scope:
 
     * ``starts``: it needs memory for its VMs, on hosts that Pacemaker chooses or they already have.
     * ``rearranges``: it changes the VMs' configuration or places, so its plan must stay true.
+    * ``copies``: it fills disks from large images, and needs the room that it finds at first.
     * ``is_cluster``: it may change anything. It waits for tasks only on its ``vms``.
     """
 
@@ -18,10 +19,13 @@ class Scope:
     starts: bool = False
     rearranges: bool = False
     is_cluster: bool = False
+    copies: bool = False
 
     def excludes(self, other: Scope) -> bool:
         """Return True if commands with these two scopes must not run at the same time."""
         if self.is_cluster or other.is_cluster or {*self.vms} & {*other.vms}:
+            return True
+        if self.copies and other.copies:
             return True
         if self.rearranges:
             return other.rearranges or other.starts
@@ -33,7 +37,8 @@ class Scope:
             return self.is_cluster
         may_start = self.rearranges or self.starts or not other.starts
         may_rearrange = self.rearranges or not other.rearranges
-        return may_start and may_rearrange and {*other.vms} <= {*self.vms}
+        may_copy = self.copies or not other.copies
+        return may_start and may_rearrange and may_copy and {*other.vms} <= {*self.vms}
 
 
 CLUSTER = Scope(is_cluster=True)

@@ -41,7 +41,7 @@ class Downloads:
             self._path = path
             files.remove_folder(self._folder)
             files.make_folder(self._folder, mode=0o700)
-            room.require([(self._folder, self._size(source))], source, _ELSEWHERE)
+            room.require([(self._folder, self.size(source))], source, _ELSEWHERE)
             self._download(source, path)
         return str(path)
 
@@ -62,9 +62,11 @@ class Downloads:
         if not is_found:
             raise _not_found(source)
 
-    def _size(self, source: str) -> int:
-        """Return the size of ``source`` in bytes; 0 if the server does not report it."""
-        with suppress(Exception):  # the download itself reports the error
+    def size(self, source: str) -> int:
+        """Return the size of the file or URL ``source`` in bytes; 0 if that is unknown."""
+        with suppress(Exception):  # the download or the copy reports the error
+            if not source.startswith(_REMOTE):
+                return Path(source).stat().st_size
             is_salt = source.startswith("salt://")
             return self._size_on_master(source) if is_salt else self._size_on_web(source)
         return 0

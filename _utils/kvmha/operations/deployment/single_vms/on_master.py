@@ -20,7 +20,7 @@ from kvmha.jobs.deployed import LastDocument
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.nodes import Nodes
-from kvmha.jobs.runner import JobStep, Work, command_line, in_sequence, run
+from kvmha.jobs.runner import JobStep, Work, command_line, in_sequence, preview, run
 from kvmha.jobs.salt_adapter.master import Fallback, Master
 from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT
 from kvmha.jobs.salt_adapter.seal import Keys
@@ -30,7 +30,7 @@ from kvmha.observing.facts.aspects import Aspect
 from kvmha.observing.problems import gates
 from kvmha.operations.config_backup.on_master import around_change
 from kvmha.operations.deployment.running_vms import disks_in_use
-from kvmha.operations.deployment.single_vms import on_node, scope
+from kvmha.operations.deployment.single_vms import large_images, on_node, scope
 from kvmha.operations.deployment.single_vms import steps as vm_steps
 from kvmha.operations.deployment.single_vms.on_node import NodePlans, Request
 from kvmha.operations.deployment.single_vms.scope import Document
@@ -46,6 +46,7 @@ from kvmha.stack.vms.domain.desired_installer import task_changes
 
 _SETTLE = 30  # seconds that the nodes wait for Pacemaker in one job
 _MOST = 5  # names in a note
+_EARLY = (node_steps.PACKAGES.id, node_steps.LABELLED)
 
 
 @immutable
@@ -211,16 +212,20 @@ class Deployment:
         )
         reused = (f"{vm} reuses its existing disks" for vm in self.reused)
         beginning = partial(deployed.note_beginning, job.master, self.last, vms)
-        steps = [JobStep(Plan(), beginning), *self._changing_steps(), JobStep(Plan(), self._record)]
+        steps = [JobStep(Plan(), beginning), *self._preparing_steps(), *self._changing_steps()]
+        steps += [JobStep(Plan(), self._record), JobStep(Plan(), partial(self._wait, todo))]
+        if is_split := self.answers[self._request.leader].image_bytes >= large_images.LARGE:
+            rest = preview([*self._changing_steps()])
+            steps = [*self._preparing_steps(), JobStep(rest, self._copy_first, "copying the image")]
         return Work(
-            [*steps, JobStep(Plan(), partial(self._wait, todo))],
+            steps,
             confirm=",".join(vms) if todo.disruption > Disruption.RELOAD else "",
             is_optional=True,
             effect=f"deploys {some(vms, _MOST)}",
             command=self.order.command,
             notes=[*starts, *reused, *notes] if todo else ["no host needs a change", *notes],
             proceed=f"nothing was changed; to proceed: {self._command}",
-            closing=lambda: [*self._states(), *notes],
+            closing=lambda: [] if is_split else [*self._states(), *notes],
             named=vms,
         )
 
@@ -344,15 +349,27 @@ class Deployment:
 
     # Steps
 
-    def _changing_steps(self) -> Iterator[JobStep]:
-        """Yield the calls that change the nodes; the hosts' copies of the pillar come last."""
-        early = (node_steps.PACKAGES.id, node_steps.LABELLED)
-        first = [it for it in self._steps if it.id in early]
-        once = [it for it in self._steps if it.is_once]
-        last = [it for it in self._steps if it not in (*first, *once)]
-        yield from self._call(first, "preparing the hosts")
+    def _preparing_steps(self) -> Iterator[JobStep]:
+        yield from self._call([it for it in self._steps if it.id in _EARLY], "preparing the hosts")
         if unrecorded := [node for node, it in self.answers.items() if not it.is_recorded]:
             yield JobStep(Plan(), partial(self._record_hardware, unrecorded))
+
+    def _copy_first(self) -> Plan:
+        """Write the new VMs' files while other commands run; then plan and deploy the rest."""
+        job, order, new = self.job, self.order, self._request.new
+        domains = (it for it in self._steps if it.kind is Kind.DOMAIN and it.arguments["vm"] in new)
+        copied = large_images.copy(
+            job, replace(self._request, steps=tuple(it.id for it in domains))
+        )
+        master = large_images.take_turn(job, order.title, scope_of(order.vms))
+        rest = Order(order.vms, master.document(None), order.command, order.otherwise)
+        done = deploy(master, rest, allow=job.allowed.to_dict(), test=False)
+        return Plan.joined([_shown(copied), Plan.from_dict(done)])
+
+    def _changing_steps(self) -> Iterator[JobStep]:
+        """Yield the calls that change the VMs; the hosts' copies of the pillar come last."""
+        once = [it for it in self._steps if it.is_once]
+        last = [it for it in self._steps if it.id not in _EARLY and not it.is_once]
         shared, busy = Plan.joined(map(self._plan, once)), self._due(last)
         waits = _moves(shared) or bool(self._interrupted(shared))
         if not waits and {*busy} <= {self._request.leader} and not self._has_copies:

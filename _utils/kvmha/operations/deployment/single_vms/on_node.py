@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field, replace
 from functools import cached_property
 from pathlib import Path
@@ -14,11 +14,13 @@ from kvmha.core.immutable import immutable
 from kvmha.core.memo import query_cache
 from kvmha.core.plan import Plan
 from kvmha.model.cluster import ClusterSpec, xml_path
+from kvmha.model.vms import Vm
 from kvmha.operations.deployment.single_vms.scope import without
 from kvmha.operations.steps.node_plan import StepPlanner
 from kvmha.operations.steps.stages import steps as steps_of
 from kvmha.stack import handlers
 from kvmha.stack.handlers import StepContext
+from kvmha.stack.handlers.downloads import Downloads
 from kvmha.stack.host.desired_timer import Settings
 from kvmha.stack.monitoring.desired import METRICS, MetricsSettings
 from kvmha.stack.node_calls import Minion, NodeContext, acts, looks
@@ -61,6 +63,7 @@ class NodePlans:
     * ``is_recorded``: False if a new VM needs a current record of this host's hardware.
     * ``has_other_pillar``: whether the host's own copy of the pillar differs beyond these VMs.
     * ``is_leader``: whether the plans include the steps that run once.
+    * ``image_bytes``: the size of the images that the plans copy for new VMs.
     """
 
     plans: Mapping[str, Plan] = field(default_factory=dict)
@@ -71,6 +74,7 @@ class NodePlans:
     is_recorded: bool = True
     has_other_pillar: bool = False
     is_leader: bool = False
+    image_bytes: int = 0
 
 
 @immutable
@@ -117,6 +121,7 @@ def plan_steps(here: NodeContext, request: Request, renews_secrets: bool = False
         not request.new or offers.is_recorded(here.runner, here.cluster, here.node),
         _has_other_pillar(minion, request),
         here.node == request.leader,
+        sum(_image_bytes(minion, vm, plans.values()) for vm in stored if vm.name in request.new),
     )
 
 
@@ -174,6 +179,12 @@ def _steps(
             yield step, of_host
         elif node == request.leader:
             yield step, of_cluster
+
+
+def _image_bytes(minion: Minion, vm: Vm, plans: Iterable[Plan]) -> int:
+    created = {change.address for plan in plans for change in plan.changes}
+    disks = (it for it in vm.disks if it.source and f"domain:{vm.name}:file[{it.file}]" in created)
+    return sum(Downloads(minion.salt, minion.opts, vm.name).size(it.source) for it in disks)
 
 
 def _only(cluster: ClusterSpec, vms: tuple[str, ...]) -> ClusterSpec:
