@@ -231,16 +231,6 @@ def test_an_array_that_fails_the_proof_keeps_sbd_and_the_deployment_says_why(sto
         on_members(story, f"systemctl restart {UNIT}")
 
 
-@pytest.mark.disrupts(hosts=5, vms=["*"])
-def test_the_acceptance_test_drills_the_lost_network_and_the_fast_failover(story):
-    fast.until_ready(story)
-    answer = acceptance_test(story, "allow=resource_restart", "confirm=alpha")
-    assert answer["retcode"] == 0
-    assert {"lose_network", "fast_failover"} <= {*answer["passed"]}
-    recover(story)
-    assert_nothing_left(story)
-
-
 def test_two_hosts_turn_it_off_and_on_without_a_restart(story):
     with unharmed(story):
         for is_on in (False, True):
@@ -283,3 +273,13 @@ def test_two_hosts_race_and_the_array_picks_one(story):
     story.guest(VM).wait()
     recover(story)
     assert reset_since(story, before) == [f"ha-host{results.index(False) + 1}"]
+
+
+@pytest.mark.disrupts(hosts=4, vms=["*"])
+def test_two_hosts_pass_the_acceptance_test_with_the_lost_network_and_the_fast_failover(story):
+    fast.until_ready(story)
+    answer = acceptance_test(story, "allow=resource_restart", "confirm=alpha")
+    assert answer["retcode"] == 0
+    assert {"lose_network", "fast_failover"} <= {*answer["passed"]}
+    recover(story)
+    assert_nothing_left(story)

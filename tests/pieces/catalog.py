@@ -73,7 +73,7 @@ CORE = (
           live(flushed_writes=REST, fast_failover=REST),
           Site(pillars.on_array(3, "gfs"), mem="1536M", array=_LUNS, kernel="compiled"), then=[
         Part(live(fast_failover=["two_hosts"]),
-             Site(pillars.on_array(2), nodes=2, mem="1536M", array=_LUNS)),
+             Site(pillars.on_array(2), nodes=2, mem="1536M", array=_LUNS, kernel="compiled")),
     ]),
     Piece("hosts", "maintenance with permission; a rolling patch and a reboot with live migration",
           live(disk_names=REST, maintenance=["a_paused_vm", "is_switched_off"], real_updates=REST,

@@ -120,8 +120,8 @@ def _wait(site):
     site.cluster.time += 301
 
 
-def _lose_a_mount(site):
-    next(it for it in site.cluster.hosts.values() if not it.domains).mounts.clear()
+def _pause_by_hand(site):
+    site.cluster.hosts[host_of_web1(site)].paused.add("web1")
 
 
 @pytest.mark.parametrize(
@@ -132,7 +132,7 @@ def _lose_a_mount(site):
     [
         (lambda _: None, False),
         (_wait, True),
-        (_lose_a_mount, True),
+        (_pause_by_hand, True),
         (lambda site: site.type("snapshot_vm db1"), True),
     ],
 )
