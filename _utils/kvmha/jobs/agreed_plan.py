@@ -10,8 +10,8 @@ from kvmha.observing.facts.snapshot import ObservedNode, Snapshot
 _MOST_SECONDS = 300  # the quick look misses changes of files and free space
 
 
-def still_holds(nodes: Nodes, planned: Snapshot) -> bool:
-    """Return True if a plan from the snapshot ``planned`` can run, in the turn that has begun.
+def still_holds(nodes: Nodes, planned: Snapshot, turn: lock.Ticket | None) -> bool:
+    """Return True if a plan from the snapshot ``planned`` in an earlier ``turn`` can run now.
 
     The plan must be recent, no other command may have run, and the nodes that answered for it must
     still have the same members, resources, VMs and mounts.
@@ -19,7 +19,7 @@ def still_holds(nodes: Nodes, planned: Snapshot) -> bool:
     if not (0 <= nodes.master.world.now() - planned.time < _MOST_SECONDS):
         return False
     heard = [node for node in planned.nodes if node.answered]
-    if not (heard and lock.follows_own_turn()):
+    if not (heard and turn and lock.follows(turn)):
         return False
     now = gather.observe_cluster(nodes, BASIC, names=[node.name for node in heard])
     return all(_essence(node) == _essence(now.node(node.name)) for node in heard)

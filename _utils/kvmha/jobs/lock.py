@@ -63,7 +63,6 @@ class _Held:
 
 # Closing any descriptor of a file ends the process's locks on it, so each is opened only once.
 _held: dict[Path, _Held] = {}
-_released: dict[Path, Ticket] = {}
 
 
 def acquire(master: Master, cluster: ClusterSpec, job: str, scope: Scope = CLUSTER) -> None:
@@ -109,17 +108,17 @@ def keep_only_vms() -> None:
 def release() -> None:
     """Unlock all that this process has locked. The next command removes the ticket's file."""
     while _held:
-        path, held = _held.popitem()
-        _released[path] = held.ticket
-        held.stream.close()
+        _held.popitem()[1].stream.close()
 
 
-def follows_own_turn() -> bool:
-    """Return True if no other command was in the queue during this process's last turn or since."""
-    return any(
-        path in _released and held.earlier == (records.text_of(_released[path]),)
-        for path, held in _held.items()
-    )
+def own_ticket() -> Ticket | None:
+    """Return the ticket that this process holds."""
+    return next((held.ticket for held in _held.values()), None)
+
+
+def follows(ticket: Ticket) -> bool:
+    """Return True if the queue has had no other ticket between ``ticket`` and the present one."""
+    return any(held.earlier == (records.text_of(ticket),) for held in _held.values())
 
 
 def holder(master: Master, cluster: ClusterSpec) -> str:

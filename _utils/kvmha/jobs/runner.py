@@ -213,13 +213,14 @@ def _planned(
 
 def _holds_after_answer(job: Job, work: Work, todo: Plan, scope: Scope, window: str) -> bool:
     """Ask the user, with nothing locked; return True if ``work`` needs no new plan."""
+    turn = lock.own_ticket()
     lock.release()
     text = f"{todo.text()}\nThis {work.effect}."
     attendant.current().ask(text, _effects(todo), todo.disruption, work.confirm)
     if window:
         return False
     lock.acquire(job.master, job.cluster, job.title, scope)
-    return agreed_plan.still_holds(job.nodes, job.snapshot)
+    return agreed_plan.still_holds(job.nodes, job.snapshot, turn)
 
 
 def _plan_in_window(

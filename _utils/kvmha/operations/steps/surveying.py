@@ -12,7 +12,7 @@ from kvmha.core.immutable import immutable
 from kvmha.core.unknown import Unknown
 from kvmha.jobs import agreed_plan, attendant, draft, gather
 from kvmha.jobs.absence import is_fenced
-from kvmha.jobs.lock import wait_until_idle
+from kvmha.jobs.lock import Ticket, own_ticket, wait_until_idle
 from kvmha.jobs.nodes import SILENT, Nodes, Wait
 from kvmha.jobs.salt_adapter import members
 from kvmha.jobs.salt_adapter.master import Master
@@ -38,11 +38,12 @@ class _Shown:
     pillar: str
     seen: Survey
     begins_leases: bool
+    turn: Ticket | None
 
     def holds(self, nodes: Nodes) -> bool:
         """Return True if the answers can be used again."""
         is_complete = self.pillar == nodes.pillar and not self.seen.failures
-        return is_complete and agreed_plan.still_holds(nodes, self.seen.snapshot)
+        return is_complete and agreed_plan.still_holds(nodes, self.seen.snapshot, self.turn)
 
 
 def pillar_problems(master: Master, spec: dict[str, Any] | None = None) -> list[str]:
@@ -98,7 +99,7 @@ def _survey(nodes: Nodes, cluster: ClusterSpec, needed: str) -> _Shown:
     begins_leases = awaits_leases and default_leases.can_begin(cluster, seen.answers)
     if begins_leases:  # the nodes learn that from the master's record, after the plan
         seen = _when_idle(nodes, cluster, needed, "virtlockd", unheard)
-    return _Shown(nodes.pillar, seen, begins_leases)
+    return _Shown(nodes.pillar, seen, begins_leases, own_ticket())
 
 
 def observe_again(
