@@ -24,7 +24,7 @@ def line(minions: Iterable[str], function: str, kwargs: Mapping[str, Any]) -> st
     """Return the line for one call, without digests and secrets."""
     if function in ("kvmha_job.act", "kvmha_job.task"):
         function, kwargs = kwargs["name"], kwargs["arguments"]
-    if function.endswith(".apply_steps"):
+    if function.endswith((".apply_steps", ".apply_last_steps")):
         return f"{PREFIX}{', '.join(sorted(minions))}: {'; '.join(kwargs['request']['steps'])}"
     arguments = [
         f"{name}={','.join(value) if isinstance(value, list) else value}"

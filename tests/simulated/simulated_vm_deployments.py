@@ -13,7 +13,7 @@ from kvmha.core import files
 from kvmha.core.plan import Action, Change, Plan
 from kvmha.core.serialize import from_dict
 from kvmha.operations.deployment.single_vms import on_node
-from kvmha.operations.deployment.single_vms.on_node import NodePlans, Request
+from kvmha.operations.deployment.single_vms.on_node import Applied, NodePlans, Request
 from kvmha.operations.vm.relocation.handler import Disks
 from kvmha.stack.handlers import Handler
 from kvmha.stack.handlers.domain import Domain, RunningVms
@@ -44,6 +44,12 @@ class NodeWithVmDeployments(NodeWithVms):
             done = on_node.apply_steps(here, from_dict(Request, request), allow)
         self.cluster.react()
         return done
+
+    def single_vms__apply_last_steps(
+        self, request: dict[str, Any], allow: dict[str, str]
+    ) -> Applied:
+        done = self.single_vms__apply_steps(request, allow)
+        return Applied(done, self.config_backup__sealed_objects())
 
     @contextmanager
     def _deploying(self, request: dict[str, Any]) -> Iterator[NodeContext]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -35,13 +36,18 @@ def store_of(master: Master, cluster: ClusterSpec | None = None) -> Store:
     return Store(folder, Keys.of_master(master.opts), master.opts.get("user", ""))
 
 
-def collect(master: Master, keys: Keys) -> tuple[dict[str, str], list[str]]:
-    """Read the current configuration from the nodes; return its objects, and the read errors."""
+def collect(
+    master: Master, keys: Keys, sealed: Mapping[str, str] | None = None
+) -> tuple[dict[str, str], list[str]]:
+    """Read the current configuration from the nodes; return its objects, and the read errors.
+
+    ``sealed`` are the nodes' parts if the caller has them; of a shared object, the first counts.
+    """
     pillar, cluster = master.cluster(None)
     nodes, parts, gaps = Nodes.of(master, pillar, cluster), [], []
-    answers = nodes.try_each(master.in_service(cluster), on_node.sealed_objects)
-    for node, sealed in answers.items():
-        part = sealed if isinstance(sealed, Unknown) else _unsealed(nodes, keys, node, sealed)
+    answers = sealed or nodes.try_each(master.in_service(cluster), on_node.sealed_objects)
+    for node, answer in answers.items():
+        part = answer if isinstance(answer, Unknown) else _unsealed(nodes, keys, node, answer)
         if isinstance(part, Unknown):
             gaps.append(f"{node}: {part.reason}")
         else:
@@ -78,16 +84,22 @@ def fetch_key(nodes: Nodes, node: str) -> bytes:
     return str(key).encode(errors="surrogateescape")
 
 
-def take(master: Master, reason: str = "on request", *, prune: bool = True) -> dict[str, Any]:
+def take(
+    master: Master,
+    reason: str = "on request",
+    *,
+    prune: bool = True,
+    sealed: Mapping[str, str] | None = None,
+) -> dict[str, Any]:
     """Take a configuration backup, and return its name under the key ``backup``.
 
     The key ``problems`` lists the errors from reading the configuration. If nothing has changed, no
     new backup is stored: the last backup's name is returned, with a ``note``. Hosts that have never
     formed a cluster get no backup. If ``prune`` is set, the oldest backups beyond the configured
-    number are deleted.
+    number are deleted. See ``collect`` for ``sealed``.
     """
     store = store_of(master)
-    objects, gaps = collect(master, store.keys)
+    objects, gaps = collect(master, store.keys, sealed)
     if "cib" not in objects:
         return {"backup": "", "problems": gaps}
     reason += "; incomplete" if gaps else ""
@@ -97,14 +109,16 @@ def take(master: Master, reason: str = "on request", *, prune: bool = True) -> d
     return {"backup": name, "note": note if name in earlier else "", "problems": gaps}
 
 
-def around_change(master: Master, reason: str, *, prune: bool = True) -> Plan:
+def around_change(
+    master: Master, reason: str, *, prune: bool = True, sealed: Mapping[str, str] | None = None
+) -> Plan:
     """Take a configuration backup before or after a job; return notes on unreadable objects.
 
     An unreadable object does not stop the job, because the job may be meant to repair that object.
     If the master cannot write the backup, OSError is raised, which does stop the job.
     """
     try:
-        taken = take(master, reason, prune=prune)
+        taken = take(master, reason, prune=prune, sealed=sealed)
     except KvmhaError as error:
         return Plan(notes=(f"no backup was taken: {error}",))
     if taken["backup"]:

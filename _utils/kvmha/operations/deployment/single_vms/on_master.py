@@ -189,6 +189,7 @@ class Deployment:
     order: Order
     last: LastDocument
     answers: Mapping[str, NodePlans] = field(default_factory=dict)
+    sealed: Mapping[str, str] = field(default_factory=dict)  # the nodes' parts of the backup
 
     def work(self) -> Work:
         """Have the nodes plan; return the steps, or raise Refused."""
@@ -373,12 +374,12 @@ class Deployment:
         shared, busy = Plan.joined(map(self._plan, once)), self._due(last)
         waits = _moves(shared) or bool(self._interrupted(shared))
         if not waits and {*busy} <= {self._request.leader} and not self._has_copies:
-            yield from self._call([*once, *last], "changing the VMs")
+            yield from self._call([*once, *last], "changing the VMs", is_last=True)
             return
         yield from self._call(once, "changing the VMs")
         if waits:
             yield JobStep(Plan(), partial(self._wait, shared))
-        yield from self._call(last, "updating the hosts", everywhere=waits)
+        yield from self._call(last, "updating the hosts", is_last=True)
 
     @property
     def _has_copies(self) -> bool:
@@ -399,19 +400,22 @@ class Deployment:
         return due
 
     def _call(
-        self, steps: Sequence[NodeStep], title: str, *, everywhere: bool = False
+        self, steps: Sequence[NodeStep], title: str, *, is_last: bool = False
     ) -> Iterator[JobStep]:
-        """Yield one call for ``steps``, unless none is due."""
+        """Yield one call for ``steps``, unless none is due. The last one also reads the backup."""
         job, due = self.job, self._due(steps)
         ids = tuple(it.id for it in steps if any(it.id in own for own in due.values()))
-        nodes, request = (
-            self._nodes if everywhere else sorted(due),
-            replace(self._request, steps=ids),
-        )
+        request = replace(self._request, steps=ids)
 
         def perform() -> Plan:
-            done = job.ask_each(nodes, on_node.apply_steps, request, job.allowed.to_dict())
-            return _shown(in_sequence(list(done.values())))
+            allow = job.allowed.to_dict()
+            if not is_last:
+                done = job.ask_each(sorted(due), on_node.apply_steps, request, allow)
+                return _shown(in_sequence(list(done.values())))
+            applied = job.ask_each(self._nodes, on_node.apply_last_steps, request, allow)
+            # The others may have read the CIB and the VMs' files before the leader changed them.
+            self.sealed = {node: applied[node].sealed for node in (request.leader, *applied)}
+            return _shown(in_sequence([it.done for it in applied.values()]))
 
         if due:
             yield JobStep(Plan.joined(map(self._plan, steps)), perform, title)
@@ -421,9 +425,8 @@ class Deployment:
 
     def _record(self) -> Plan:
         """Take a backup, record the document, and make way. Pacemaker starts the VMs meanwhile."""
-        gaps = around_change(
-            self.job.master, f"after a deployment of {some(self.order.vms, _MOST)}"
-        )
+        reason = f"after a deployment of {some(self.order.vms, _MOST)}"
+        gaps = around_change(self.job.master, reason, sealed=self.sealed)
         deployed.note_deployment(self.job.master)
         lock.keep_only_vms()
         return gaps

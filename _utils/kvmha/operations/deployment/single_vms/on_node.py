@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 
 from kvmha.core import files, records
@@ -15,6 +15,7 @@ from kvmha.core.memo import query_cache
 from kvmha.core.plan import Plan
 from kvmha.model.cluster import ClusterSpec, xml_path
 from kvmha.model.vms import Vm
+from kvmha.operations.config_backup.on_node import sealed_objects
 from kvmha.operations.deployment.single_vms.scope import without
 from kvmha.operations.steps.node_plan import StepPlanner
 from kvmha.operations.steps.stages import steps as steps_of
@@ -78,6 +79,14 @@ class NodePlans:
 
 
 @immutable
+class Applied:
+    """The changes that a node has made, and its ``sealed`` part of a configuration backup."""
+
+    done: Plan
+    sealed: str
+
+
+@immutable
 class _ContextOfVms(StepContext):
     """The context for a handler that works on all running VMs, in which there are only ``vms``."""
 
@@ -101,7 +110,7 @@ def plan_steps(here: NodeContext, request: Request, renews_secrets: bool = False
     own, plans, problems = _only(here.cluster, request.vms), {}, []
     with query_cache():
         for step, context in _steps(minion, here.node, request):
-            planned = StepPlanner(context, here.cluster, (), ()).plan(step)
+            planned = StepPlanner(context, here.cluster, (), ()).plan(_without_losses(step))
             if "error" in planned:
                 problems.append(planned["error"])
             else:
@@ -145,6 +154,13 @@ def apply_steps(here: NodeContext, request: Request, allow: Mapping[str, str]) -
     return Plan.joined(done)
 
 
+@acts
+def apply_last_steps(here: NodeContext, request: Request, allow: Mapping[str, str]) -> Applied:
+    """Call ``apply_steps``, and then read this node's part of the backup, which saves a job."""
+    done = apply_steps(here, request, allow)
+    return Applied(replace(done, notes=()), sealed_objects(here))  # notes are not masked in here
+
+
 def _apply(step: NodeStep, context: StepContext, allowed: Allowance) -> tuple[Plan, Plan]:
     """Return the changes that ``step`` has made, and those that are left."""
     if step.kind is Kind.CIB:
@@ -179,6 +195,12 @@ def _steps(
             yield step, of_host
         elif node == request.leader:
             yield step, of_cluster
+
+
+def _without_losses(step: NodeStep) -> NodeStep:
+    """Spare the CIB's plan a simulation of each host's loss: only its notes would show that."""
+    is_cib = step.kind is Kind.CIB
+    return replace(step, handler=partial(handlers.cib.Cib, losses=False)) if is_cib else step
 
 
 def _image_bytes(minion: Minion, vm: Vm, plans: Iterable[Plan]) -> int:
