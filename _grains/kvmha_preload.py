@@ -64,7 +64,7 @@ def _renew():
             return
         sys.meta_path.remove(hook)
     try:
-        importlib.import_module("kvmha.operations.preload").prepare(__opts__)
+        importlib.import_module("kvmha.jobs.salt_adapter.preload").prepare(__opts__)
     except Exception as error:  # each job then imports the library, and reports the error
         log.debug("cannot preload kvmha: %s", error)
         return

@@ -231,12 +231,13 @@ def _parse_arguments() -> argparse.Namespace:
     earlier = names.add_parser("release", help="the daily commands, beside an earlier release")
     earlier.add_argument("commit", help="the release's commit, such as 984f7f85")
     earlier.add_argument("--runs", type=int, default=5, help="runs for the median")
-    hundred_parser = names.add_parser("hundred", help="commands and a failover among many VMs")
-    hundred_parser.add_argument("--vms", type=int, default=100, help="number of running VMs")
-    hundred_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
-    verbs_parser = names.add_parser("verbs", help="create, change, status and plan in pings")
-    verbs_parser.add_argument("--vms", type=int, default=100, help="VMs of the large cluster")
-    verbs_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
+    for name, text in (
+        ("hundred", "commands and a failover among many VMs"),
+        ("verbs", "create, change, status and plan in pings, among few VMs and many"),
+    ):
+        many = names.add_parser(name, help=text)
+        many.add_argument("--vms", type=int, default=100, help="number of running VMs")
+        many.add_argument("--runs", type=int, default=5, help="runs for the median")
     for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
     args = parser.parse_args()
