@@ -6,6 +6,7 @@ import pytest
 import yaml
 
 from kvmha.core.wait import eventually
+from kvmha.operations.deployment.vm_entries.desired import Options, changed
 from lab import cloud_guest
 from tests.long.linked_hosts import linked
 from tests.support.real import disks
@@ -44,9 +45,9 @@ def hosts_with_a_cloud_image():
         yield pair
 
 
-def ssh(pair, command):
+def ssh(pair, command, user="alice"):
     options = "-F none -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
-    login = f"ssh {options} -o LogLevel=error -i {pair.site.folder}/key alice@{ADDRESS}"
+    login = f"ssh {options} -o LogLevel=error -i {pair.site.folder}/key {user}@{ADDRESS}"
     return pair.hosts[0].run(f"{login} '{command}' 2>&1 || true").strip()
 
 
@@ -87,6 +88,15 @@ def test_the_guest_takes_user_key_and_address_migrates_and_lets_go_of_its_seed(p
     remove_seed(pair, 1)
     assert ssh(pair, "cat /proc/sys/kernel/random/boot_id; lsblk -nro NAME") == f"{boot}\nvda"
     assert not pair.call("libvirt_domain.plan", "ha-host2", vm="web1", live=True).pending
+
+
+def test_the_key_of_create_vm_logs_in_as_the_default_user(pair):
+    key = (pair.site.folder / "key.pub").read_text()
+    pair.vm["seed"] |= changed({"name": "web1"}, Options(ssh_keys=key), {})["seed"]
+    pair.deploy()
+    assert boots(pair) == "web1", pair.console()
+    eventually(lambda: ssh(pair, "echo", "debian"), timeout=300, interval=3)
+    assert ssh(pair, "whoami", "debian") == "debian"
 
 
 def test_a_seed_on_a_cd_rom_is_ejected_before_it_is_deleted():
