@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import argparse
 import gc
+import signal
 import sys
 import termios
 from collections.abc import Iterator, Sequence
@@ -24,7 +25,7 @@ from kvmha.operations.cli.arguments import is_on_terminal
 
 def run(words: Sequence[str], options: argparse.Namespace) -> None:
     """Do what ``salt-run`` does with ``words``; a failure ends the process."""
-    with _as_salt_run(words, options, "salt.scripts", "salt.runner"):
+    with _as_salt_run(words, options, "salt.runner"):
         from salt.scripts import salt_run
 
         salt_run()
@@ -42,6 +43,7 @@ def look(words: Sequence[str], options: argparse.Namespace) -> None:
         from salt.loader import runner, utils
         from salt.utils.args import parse_input
 
+        signal.signal(signal.SIGTERM, signal.default_int_handler)  # watch restores its terminal
         opts = _configuration()
         runners = runner(opts, utils=utils(opts), context={})
         if opts["fun"] not in runners:
@@ -69,6 +71,8 @@ def _configuration() -> dict[str, Any]:
     from salt.cli.run import SaltRun
     from salt.utils.verify import check_user
 
+    # Salt 3008 has this; without it, its master keeps a socket for each of our connections.
+    getattr(import_module("salt.scripts"), "mark_as_cli", lambda: None)()
     parser = SaltRun()
     parser.parse_args()
     opts: dict[str, Any] = parser.config
@@ -91,7 +95,7 @@ def _as_salt_run(
     if not find_spec("salt"):
         hint = "use the command on the Salt master; only kvmha check FILE works without one"
         raise KvmhaError(f"{sys.executable} has no Salt", hint=hint)
-    _import_salt("salt.cli.run", "salt.client", *modules)
+    _import_salt("salt.scripts", "salt.cli.run", "salt.client", *modules)
     passed = {"out": options.out, "config-dir": options.config_dir, "log-level": options.log_level}
     # By this name, runner functions know that the call is local: see ``own_path``.
     sys.argv = ["salt-run", *(f"--{key}={it}" for key, it in passed.items() if it), *words]
