@@ -29,7 +29,8 @@ def calls(monkeypatch):
         no_parse = texts.removeprefix("--no-parse=").split(",")
         made.append((function, *parse_input(rest, condition=False, no_parse=no_parse)))
 
-    monkeypatch.setattr(salt_run, "run", run)
+    for name in ("run", "look"):
+        monkeypatch.setattr(salt_run, name, run)
     monkeypatch.setattr(salt_run, "run_on_hosts", lambda verb, _: made.append((verb,)))
     return made
 
@@ -152,3 +153,14 @@ def test_a_host_that_is_the_master_passes_on_other_lines(installed):
         assert master_command(line.split(), [installed]) == installed
     assert master_command(["finish-poweroff"], [installed]) is None
     assert master_command(["deploy"], [installed.with_name("absent")]) is None
+
+
+@pytest.mark.parametrize(
+    ("line", "way"),
+    [("status", "look"), ("plan", "look"), ("deploy --test", "run"), ("set-vm a --yes", "run")],
+)
+def test_only_a_verb_that_never_changes_anything_does_without_a_job(monkeypatch, line, way):
+    ways = []
+    for name in ("run", "look"):
+        monkeypatch.setattr(salt_run, name, lambda *_, name=name: ways.append(name))
+    assert main(line.split()) == 0 and ways == [way]

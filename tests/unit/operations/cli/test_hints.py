@@ -85,7 +85,8 @@ def test_a_description_stays_as_its_user_wrote_it():
 
 def test_each_example_does_the_same_when_it_is_reworded(monkeypatch):
     calls = []
-    monkeypatch.setattr(salt_run, "run", lambda words, _: calls.append(words))
+    for name in ("run", "look"):
+        monkeypatch.setattr(salt_run, name, lambda words, _: calls.append(words))
     for name in VERBS.keys() - {"check"}:
         for example in verb.examples if (verb := read_verb(name, VERBS)) else ():
             words = example.partition("|")[0]
@@ -102,7 +103,8 @@ def test_results_progress_and_warnings_are_reworded_only_within_the_command(monk
         notices.tell(restart_command("b"))
         print(for_people({"retcode": 0, "status": restart_command("c")}, {}))
 
-    monkeypatch.setattr(salt_run, "run", run)
+    for name in ("run", "look"):
+        monkeypatch.setattr(salt_run, name, run)
     monkeypatch.setattr(arguments, "is_on_terminal", lambda: True)
     assert main(["status"]) == 0
     shown = capsys.readouterr()
