@@ -138,3 +138,16 @@ def test_the_list_has_a_copy_and_the_command_that_starts_it(site):
     assert list(succeeds(site, "vms new1")["vms"]) == ["new1"]
     succeeds(site, new1["start"].removeprefix("salt-run kvmha."))
     assert succeeds(site, "vms new1")["vms"]["new1"]["state"] == "running"
+
+
+def test_a_typo_in_the_pillar_does_not_fail_a_start_that_has_begun(site):
+    world = site.world()
+    real = world.cmd
+
+    def cmd(minions, function, kwargs):
+        if function == "kvmha_job.act":
+            world.document = world.document | {"memroy": 1}
+        return real(minions, function, kwargs)
+
+    world.cmd = cmd
+    assert site.type("start_vm new1", world).problems == [] and runs(site, "new1")

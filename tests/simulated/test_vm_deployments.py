@@ -270,3 +270,25 @@ def test_a_backup_brings_the_files_back(created, tmp_path):
     name = succeeds(site, "backups")["backups"][-1].split()[0]
     succeeds(site, f"unpack {name} path={tmp_path}/backup")
     assert yaml.safe_load((tmp_path / "backup/vms/app1.yaml").read_text()) == entry(site)
+
+
+def test_a_repeated_creation_waits_for_the_start_that_is_under_way(created):
+    site = created.copy()
+    (host,) = (it for it in site.cluster.hosts.values() if "app1" in it.domains)
+    host.starting.add("app1")
+    world = site.world()
+    world.pause = lambda _: host.starting.clear()
+    assert f"app1 runs on {host.name}" in site.type(CREATE, world).answer["notes"]
+
+
+def test_a_preview_begins_again_after_the_deployment_of_another_vm(site):
+    world, others = site.world(), ["create_vm other disk=1MiB"]
+    real = world.cmd
+
+    def cmd(*call):
+        while others:
+            succeeds(site, others.pop())
+        return real(*call)
+
+    world.cmd = cmd
+    assert site.type(f"{CREATE} test=True", world).problems == []

@@ -100,7 +100,8 @@ def reminders(*, is_quiet: bool) -> Iterator[None]:
 def _reminder(reasons: list[str]) -> str:
     if not reasons:
         return f"still at: {_now.line.strip()}"
-    return "; ".join([f"still at: {_now.stage}", *reasons] if _now.stage else reasons)
+    others = (reason for reason in reasons if not _now.stage.startswith(reason))
+    return "; ".join([f"still at: {_now.stage}", *others] if _now.stage else reasons)
 
 
 def note(text: str) -> None:

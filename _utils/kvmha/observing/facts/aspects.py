@@ -349,6 +349,7 @@ class CorosyncSettings:
     two_node_in_file: bool
     network_work: bool = False  # is announced on this host
     unanswered_pings: tuple[str, ...] = ()  # members that corosync reaches, and pings do not
+    network_work_minutes: int = 0  # that are left of it
 
 
 @immutable

@@ -52,7 +52,9 @@ def unsafe(spec: ClusterSpec, snapshot: Snapshot) -> Iterator[Problem]:
 def _network_work(snapshot: Snapshot) -> Iterator[Problem]:
     running = {node: it.corosync_settings for node, it in snapshot.each(Settings).items()}
     if any(it and it.network_work for it in running.values()):
-        text = "network work is announced, so a host that is cut off is fenced late"
+        minutes = min(it.network_work_minutes for it in running.values() if it and it.network_work)
+        text = f"network work is announced for {minutes} min"
+        text += ", so a host that is cut off is fenced late"
         if lacking := ", ".join(node for node, it in running.items() if it and not it.network_work):
             text += f"; not announced on {lacking}"
         hint = "when the work is done: salt-run kvmha.network_work end=True"

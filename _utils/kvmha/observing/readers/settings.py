@@ -34,13 +34,15 @@ def of_corosync(running: dict[str, str], in_file: dict[str, str]) -> CorosyncSet
     """Combine ``cmap`` and ``quorum_options``. ``ev_barrier`` is the votes expected now."""
     if not running:
         return None
+    announced = network_marks.announced_seconds()
     return CorosyncSettings(
         int(running.get("totem.token", 0)),
         int(running.get("runtime.votequorum.ev_barrier", 0)),
         running.get("runtime.votequorum.two_node") == "1",
         in_file.get("two_node") == "1",
-        network_marks.announced_seconds() > 0,
+        announced > 0,
         network_marks.unanswered(),
+        announced // 60,
     )
 
 

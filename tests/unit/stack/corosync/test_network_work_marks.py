@@ -32,8 +32,8 @@ def test_a_plan_sees_the_normal_timeouts():
 
 
 def test_the_status_names_a_host_that_lacks_the_announcement(example):
-    note = first_note(example, replace(NORMAL, network_work=True))
-    assert note.code == "NETWORK_WORK"
+    note = first_note(example, replace(NORMAL, network_work=True, network_work_minutes=12))
+    assert note.code == "NETWORK_WORK" and "for 12 min" in str(note)
     assert "not announced on ha-host2" in str(note)
 
 

@@ -82,7 +82,7 @@ def _plan_announcement(job: Job, seconds: int) -> Work:
     _check_announcement(job)
     answers = job.ask_each(_members(job), on_node.seconds_left)
     left = {name: answer or 0 for name, answer in answers.items()}
-    seconds = seconds or max(left.values()) or _DEFAULT
+    seconds = max(seconds, *left.values()) or _DEFAULT  # somebody may count on the longer time
     due = [name for name in left if not left[name] or abs(left[name] - seconds) > _MINUTE]
     minutes = f"{round(seconds / _MINUTE)} min"
     if not due:

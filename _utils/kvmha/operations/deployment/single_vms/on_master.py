@@ -120,6 +120,8 @@ def deploy(
 
     def plan(job: Job) -> Work:
         if deployed.last_document(master.folder_of(cluster), keys) != recorded:
+            if master.run.is_outdated():  # a preview has no turn
+                raise lock.Outdated
             raise Refused("another deployment has run meanwhile", hint="repeat the command")
         deployment = Deployment(job, order, last)
         return order.extend(deployment, deployment.work())
@@ -205,7 +207,15 @@ class Deployment:
             notes.append(f"not deployed by this: {some(edits, _MOST)} (hint: salt-run kvmha.plan)")
         if not todo and scope.entries(last) == scope.entries(job.master.document(None)):
             unchanged = f"nothing to change for {some(vms, _MOST)}"
-            return Work(notes=[unchanged, *self._states(), *notes])
+            waiting = [
+                JobStep(Plan(), lock.keep_only_vms),
+                JobStep(Plan(), partial(self._wait, todo)),
+            ]
+            return Work(
+                waiting if self._starting else [],
+                notes=[unchanged, *self._states(), *notes],
+                closing=lambda: [unchanged, *self._states(), *notes],
+            )
         starts = (
             f"{vm_name_of(name)} starts on {', '.join(after)}"
             for name, (before, after) in todo.placement.items()
@@ -435,7 +445,7 @@ class Deployment:
         """Wait for the VMs that ``todo`` starts, moves or stops, and for no others."""
         job, gate = self.job, gates.gate("vms")
         awaited = {name for name, (_, after) in todo.placement.items() if after}
-        awaited.update(self._interrupted(todo))
+        awaited.update(self._interrupted(todo), self._starting)
         stopping = [vm.name for vm in job.cluster.vms if vm.stopped and vm.resource in awaited]
         was_final = False
 
@@ -456,6 +466,19 @@ class Deployment:
         if awaited:
             job.master.progress(f"  waiting for {some(sorted(map(vm_name_of, awaited)), _MOST)}")
             job.master.wait(missing, timeout=gate.deadline(job.cluster).total_seconds())
+
+    @cached_property
+    def _starting(self) -> list[str]:
+        """The resources of those VMs that an earlier, killed command may have left to start."""
+        seen, view = self.job.snapshot, self.job.snapshot.quorate_view
+        own = (vm for vm in self.job.cluster.vms if vm.name in self.order.vms and not vm.stopped)
+        return [
+            vm.resource
+            for vm in own
+            if view and vm.resource in view.resources and vm.resource not in view.stopped
+            if seen.transition(vm.resource)
+            or (vm.name in self.last.unfinished and not seen.hosts(vm.name))
+        ]
 
     def _interrupted(self, todo: Plan) -> list[str]:
         """Return the resources of the VMs that ``todo`` interrupts, and keeps in the cluster."""

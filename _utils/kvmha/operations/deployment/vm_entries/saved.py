@@ -44,7 +44,7 @@ def start(
     if test and not others:
         return done.to_dict()
     # The deployment starts a new VM, but not one that was stopped since a killed run.
-    named, current = (others, master) if test else (vms, renewed(master))
+    named, current = (others, master) if test else (vms, renewed(master, applies_pillar=False))
     started = Plan.from_dict(power.start(current, named, confirm=confirm, allow=allow, test=test))
     return (Plan.joined([done, started]) if started or others else done).to_dict()
 
@@ -103,6 +103,6 @@ def _refuse_unknown(master: Master, vms: Sequence[str], saved: Sequence[str]) ->
         raise KvmhaError(f"the pillar has no VM {vm!r}", hint=known(vm, names))
 
 
-def renewed(master: Master) -> Master:
-    """Return ``master`` with the pillar as it is now; raise Refused if that has an error."""
-    return drafts.choose(Master.load(master.opts, master.source), applies_pillar=True)
+def renewed(master: Master, *, applies_pillar: bool = True) -> Master:
+    """Return ``master`` with the pillar as it is now; for one with an error, see ``choose``."""
+    return drafts.choose(Master.load(master.opts, master.source), applies_pillar=applies_pillar)
