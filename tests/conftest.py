@@ -16,6 +16,7 @@ from hypothesis import settings
 from saltfactories.plugins.event_listener import EventListener
 
 from kvmha.core import files
+from kvmha.jobs import lock
 
 ROOT = Path(__file__).parent.parent
 
@@ -47,6 +48,14 @@ def append_only(monkeypatch):
     for folder in folders:
         if Path(folder).is_dir() and not Path(folder).is_symlink():
             real(folder, False)
+
+
+@pytest.fixture(autouse=True)
+def _no_ticket() -> Iterator[None]:
+    """Begin and end without a place in the queue: a command keeps it until its process ends."""
+    lock.release()
+    yield
+    lock.release()
 
 
 @pytest.fixture(scope="session", autouse=True)

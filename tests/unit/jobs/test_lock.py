@@ -23,8 +23,7 @@ PATIENCE = 300
 @pytest.fixture
 def master(make_master):
     made = make_master(None, {})
-    yield replace(made, opts={**made.opts, "quiet": False})
-    lock.release()
+    return replace(made, opts={**made.opts, "quiet": False})
 
 
 @pytest.fixture

@@ -12,7 +12,6 @@ import pytest
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.plan import Action, Change, Disruption, Plan
-from kvmha.jobs import lock
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.salt_adapter.world import SaltWorld
 from kvmha.operations.cluster.shutdown import on_master as shutdown
@@ -141,8 +140,7 @@ def master(nodes, make_master, example, monkeypatch):
         monkeypatch.setattr(SaltWorld, "start", nodes.start)
         return made
 
-    yield make
-    lock.release()
+    return make
 
 
 def fencing(status, target=HOST):

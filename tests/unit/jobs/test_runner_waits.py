@@ -98,8 +98,7 @@ def site(healthy, make_master, example, monkeypatch):
     monkeypatch.setattr(SaltWorld, "now", lambda _: NOON + made.time)
     monkeypatch.setattr(SaltWorld, "pause", lambda _, seconds: made.pause(seconds))
     monkeypatch.setattr(Master, "progress", lambda _, text: made.lines.append(text))
-    yield made
-    lock.release()
+    return made
 
 
 @pytest.fixture
