@@ -25,7 +25,7 @@ from kvmha.operations.cli.arguments import is_on_terminal
 
 def run(words: Sequence[str], options: argparse.Namespace) -> None:
     """Do what ``salt-run`` does with ``words``; a failure ends the process."""
-    with _as_salt_run(words, options, "salt.runner"):
+    with as_salt_run(words, options, "salt.runner"):
         from salt.scripts import salt_run
 
         salt_run()
@@ -39,12 +39,12 @@ def look(words: Sequence[str], options: argparse.Namespace) -> None:
 
     It needs no job of its own, for which ``salt-run`` would load every runner and a whole minion.
     """
-    with _as_salt_run(words, options):
+    with as_salt_run(words, options):
         from salt.loader import runner, utils
         from salt.utils.args import parse_input
 
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # watch restores its terminal
-        opts = _configuration()
+        opts = configuration()
         runners = runner(opts, utils=utils(opts), context={})
         if opts["fun"] not in runners:
             raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
@@ -56,17 +56,17 @@ def look(words: Sequence[str], options: argparse.Namespace) -> None:
 
 def run_on_hosts(verb: str, options: argparse.Namespace) -> None:
     """Have the hosts perform a verb that is no runner function, and end the process."""
-    with _as_salt_run([], options):
+    with as_salt_run([], options):
         from kvmha.operations.cli.on_master import perform
 
-        opts = _configuration()
+        opts = configuration()
         answer = perform(opts, verb, options)
         status = answer["retcode"]
         text = "\n".join(answer["problems" if status else "lines"])
         _end(opts, answer if options.out else as_typed(text), status)
 
 
-def _configuration() -> dict[str, Any]:
+def configuration() -> dict[str, Any]:
     """Return the options of ``salt-run``, and become the master's user as it does."""
     from salt.cli.run import SaltRun
     from salt.utils.verify import check_user
@@ -89,7 +89,7 @@ def _end(opts: dict[str, Any], answer: object, status: int, outputter: str | Non
 
 
 @contextmanager
-def _as_salt_run(
+def as_salt_run(
     words: Sequence[str], options: argparse.Namespace, *modules: str
 ) -> Iterator[None]:
     if not find_spec("salt"):
