@@ -259,6 +259,8 @@ def cancel(name: str | list[str], test: bool = False, minion: str = "") -> dict[
 def console(name: str, screenshot: str = "", minion: str = "") -> dict[str, Any]:
     """Show a VM's last serial output, and the ssh commands for its consoles. Changes nothing.
 
+    On a terminal, the command ``kvmha`` opens the serial console instead. Leave it with Ctrl-].
+
     :param str name: Name of the VM.
     :param str screenshot: PNG file to write the VM's screen to. Not available over salt-api.
     :param str minion: A node whose pillar is used; needed with several clusters.

@@ -46,6 +46,27 @@ class Result:
         return "\n".join(part.strip() for part in (self.stdout, self.stderr) if part.strip())
 
 
+class Program:
+    """A program that runs beside this process; see ``Runner.start``."""
+
+    def __init__(self, argv: Sequence[str], process: subprocess.Popen[bytes]) -> None:
+        self._argv, self._process, self._began = tuple(argv), process, time.monotonic()
+        self._result: Result | None = None
+
+    def end(self, timeout: float) -> Result:
+        """Wait up to ``timeout`` seconds for the program's end, and then kill it."""
+        if not self._result:
+            try:
+                errors = self._process.communicate(timeout=timeout)[1]
+            except subprocess.TimeoutExpired as error:
+                errors = error.stderr or b""
+            finally:
+                _kill(self._process)
+            code, seconds = self._process.returncode, time.monotonic() - self._began
+            self._result = Result(self._argv, code, "", errors.decode(errors="replace"), seconds)
+        return self._result
+
+
 class Runner:
     """Runs external programs; ``started`` counts them."""
 
@@ -124,6 +145,27 @@ class Runner:
             if error.returncode == _NO_PROGRAM:
                 return None
             raise
+
+    def start(self, argv: Sequence[str], descriptor: int, *, hint: str = "") -> Program:
+        """Start ``argv`` with ``descriptor`` as its stdin and stdout; the caller must ``end`` it.
+
+        The program has no terminal, and gets none of the terminal's signals.
+        """
+        self.started += 1
+        program_started()
+        log.debug("%s", shlex.join(argv))
+        try:
+            process = subprocess.Popen(
+                list(argv),
+                stdin=descriptor,
+                stdout=descriptor,
+                stderr=subprocess.PIPE,
+                env=_host_environment(),
+                start_new_session=True,
+            )
+        except FileNotFoundError:
+            raise CommandFailed(argv[:1], _NO_PROGRAM, "no such program", hint=hint) from None
+        return Program(argv, process)
 
     def follow(
         self,

@@ -26,6 +26,7 @@ _CHECK = (
     "Check a pillar, and show what follows from it. Changes nothing.\n"
     "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
 )
+_VNC = "Serve the screen on this port of 127.0.0.1; with -, once on stdin and stdout."
 _OF_OTHER_TOOLS = {
     **dict.fromkeys(("create", "add"), "kvmha create-vm --help"),
     **dict.fromkeys(("delete", "destroy", "remove"), "kvmha delete-vm --help"),
@@ -113,6 +114,8 @@ def _instead_of(name: str, verbs: Verbs) -> str:
 def _declared(parser: Parser, name: str, verb: Verb | None, verbs: Verbs) -> Parser:
     if verb:
         arguments.declare(parser, verb)
+        if name == "console":
+            parser.add_argument("--vnc", metavar="PORT", help=_VNC)
     elif name in HOST_VERBS:
         arguments.declare_of_host(parser, HOST_VERBS[name])
     elif name == "help":
@@ -130,6 +133,11 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         given, options = arguments.parse(parser, verb, words, verbs)
         if name == "check" and options.files and not given:
             return _check(options)
+        if name == "console":
+            from kvmha.operations.cli import console
+
+            if console.is_wanted(given, options):
+                return console.run(given, options)
         from kvmha.core.read_only import is_promised
         from kvmha.operations.cli import salt_run
 

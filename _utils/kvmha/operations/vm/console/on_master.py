@@ -1,6 +1,6 @@
 """How to reach the consoles of a VM: ``salt-run kvmha.console``.
 
-Salt carries no terminal and no screen, so the administrator's own ssh does.
+Salt carries no terminal and no screen. The command ``kvmha`` opens them by ssh: see ``opening``.
 """
 
 from __future__ import annotations

@@ -6,13 +6,17 @@ import base64
 import binascii
 import hashlib
 import re
-from collections.abc import Iterable
+import shlex
+from collections.abc import Iterable, Sequence
+from datetime import datetime
 
 from kvmha.core.errors import KvmhaError
 
 _HELPER = "virt-ssh-helper"  # since libvirt 6.8
 LIBVIRT_ONLY = f'restrict,command="/usr/bin/{_HELPER} qemu:///system"'
 _KEY = re.compile(r"(ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp(256|384|521)) ([A-Za-z0-9+/]+=*)\Z")
+_CONSOLE = "kvmha-console-until-"  # and the epoch time: the comment of a key for a console
+_CONSOLE_LINE = re.compile(rf"^restrict,expiry-time=.* {_CONSOLE}(\d+)$\n?", re.MULTILINE)
 
 
 def public_key(text: str) -> str:
@@ -47,6 +51,23 @@ def authorized(key: str, addresses: Iterable[str], comment: str) -> str:
     and forwarding.
     """
     return f'{LIBVIRT_ONLY},from="{",".join(addresses)}" {key} {comment}'
+
+
+def for_console(key: str, command: Sequence[str], until: int) -> str:
+    """Return the authorized_keys line with which ``key`` runs only ``command``.
+
+    ``until`` is the epoch time of its expiry. Before OpenSSH 9.1, sshd takes only local time.
+    """
+    forced = shlex.join(command)
+    if re.search(r'["\\]', forced) or not forced.isprintable():
+        raise KvmhaError(f"sshd cannot be given the command {forced!r}")
+    expiry = f"{datetime.fromtimestamp(until):%Y%m%d%H%M%S}"
+    return f'restrict,expiry-time="{expiry}",command="{forced}" {public_key(key)} {_CONSOLE}{until}'
+
+
+def without_consoles(text: str, expired_at: float = float("inf")) -> str:
+    """Return authorized_keys without the lines ``for_console``: all, or only the expired ones."""
+    return _CONSOLE_LINE.sub(lambda line: "" if int(line[1]) < expired_at else line[0], text)
 
 
 def known_host(names: Iterable[str], key: str) -> str:

@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+import fcntl
+import os
 import pwd
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from kvmha.core import files, marked_block
@@ -30,11 +35,12 @@ class Ssh:
         self._key = self._folder / desired_migration.KEY
 
     def observe(self) -> Observed:
-        """Return what there is, without starting a program."""
+        """Return what there is, without starting a program. Keys for consoles are left out."""
+        authorized = format_openssh.without_consoles(files.read(self._authorized) or "")
         return Observed(
             has_key=self._key.exists() and self._public.exists(),
             config=files.read(self._folder / "config"),
-            authorized=files.read(self._authorized),
+            authorized=authorized or None,
             known=files.read(desired_migration.KNOWN_HOSTS),
         )
 
@@ -46,14 +52,7 @@ class Ssh:
         text = files.read(self._public)
         if text is None or not self._key.exists():
             return None
-        hosts = sorted(Path(HOST_KEYS).glob("ssh_host_*_key.pub"))
-        known = []
-        for path in hosts:
-            try:
-                known.append(format_openssh.public_key(files.read(path) or ""))
-            except KvmhaError:  # DSA, certificates: nobody needs them
-                continue
-        return Identity(format_openssh.public_key(text), tuple(known))
+        return Identity(format_openssh.public_key(text), host_keys())
 
     def apply(self, desired: DesiredTrust, observed: Observed, todo: Plan) -> None:
         """Do what ``migration_access.plan`` found."""
@@ -65,10 +64,21 @@ class Ssh:
             "authorized_keys": (self._authorized, 0o600),
             "known_hosts": (Path(desired_migration.KNOWN_HOSTS), 0o644),
         }
-        for name, text, lines in desired_migration.files(desired, observed):
+        for name, _, lines in desired_migration.files(desired, observed):
             if f"ssh:{name}" in addresses:
                 path, mode = paths[name]
-                self._write(path, marked_block.replace(text or "", lines), mode)
+                with self._locked(path):
+                    self._write(path, marked_block.replace(files.read(path) or "", lines), mode)
+
+    def admit(self, line: str) -> None:
+        """Add ``line`` of ``for_console`` to authorized_keys, and drop the expired ones."""
+        path = self._authorized
+        if path.is_symlink():
+            hint = "replace the link with a copy of its target"
+            raise KvmhaError(f"{path} is a symbolic link, so no key can be added", hint=hint)
+        with self._locked(path):
+            others = format_openssh.without_consoles(files.read(path) or "", time.time())
+            self._write(path, f"{line}\n{others}", 0o600)  # at the top, it is in no marked block
 
     @property
     def _public(self) -> Path:
@@ -90,11 +100,33 @@ class Ssh:
         for path in (self._key, self._public):
             files.remove(path)
 
+    @contextmanager
+    def _locked(self, path: Path) -> Iterator[None]:
+        """Make and lock the folder of ``path``. The file cannot hold a lock: it is replaced."""
+        files.make_folder(path.parent, mode=0o700, owner=self._owner(path))
+        folder = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            fcntl.flock(folder, fcntl.LOCK_EX)
+            yield
+        finally:
+            os.close(folder)
+
     def _write(self, path: Path, text: str, mode: int) -> None:
-        theirs = path == self._authorized and bool(self._user)
-        owner = self._user if theirs else ""
-        files.make_folder(path.parent, mode=0o700, owner=owner)
-        files.write(path, text, mode=None if path.exists() else mode, owner=owner)
+        files.write(path, text, mode=None if path.exists() else mode, owner=self._owner(path))
+
+    def _owner(self, path: Path) -> str:
+        return self._user if path == self._authorized else ""
+
+
+def host_keys() -> tuple[str, ...]:
+    """Return the public keys of this host's sshd."""
+    keys = []
+    for path in sorted(Path(HOST_KEYS).glob("ssh_host_*_key.pub")):
+        try:
+            keys.append(format_openssh.public_key(files.read(path) or ""))
+        except KvmhaError:  # DSA, certificates: nobody needs them
+            continue
+    return tuple(keys)
 
 
 def _home(user: str) -> str:
