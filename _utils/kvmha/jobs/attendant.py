@@ -41,14 +41,20 @@ class Attendant:
 
         For a stop of the cluster or a loss of data, the user must type ``name``.
         """
-        question, accepted = "Proceed? [y/N]", {"y", "yes"}
-        if impact >= Disruption.CLUSTER_STOP:
-            question, accepted = f"To proceed, type {name}:", {name.lower()}
+        must_type = name if impact >= Disruption.CLUSTER_STOP else ""
         with progress.awaiting(None):
-            reply = self.answer(f"{preview}\n{question} ") if self.answer else ""
-        if reply.strip().lower() not in accepted:
+            reply = self.reply(preview, must_type)
+        if reply.strip().lower() not in ({must_type.lower()} if must_type else {"y", "yes"}):
             raise Refused("not confirmed; nothing was changed")
         self.agreed = frozenset(lines)
+
+    def reply(self, preview: str, must_type: str) -> str:
+        """Return the answer to ``preview``. ``must_type`` is empty if a yes is enough."""
+        question = f"To proceed, type {must_type}:" if must_type else "Proceed? [y/N]"
+        return self.answer(f"{preview}\n{question} ") if self.answer else ""
+
+    def show(self, preview: Callable[[], str]) -> None:
+        """Take the ``preview`` of a job that now begins. A terminal shows only the result."""
 
     def refuse_unseen(self, lines: Collection[str]) -> None:
         """Raise Refused if the user has agreed to a plan that lacks any of ``lines``."""

@@ -165,6 +165,7 @@ def run(
         job.snapshot.node(it).answered for it in job.hosts({*todo.interrupted} - {*focus.vms})
     ):
         job.look(needs)  # power cuts are counted from a host's first answer
+    user.show(todo.text)
     gaps = work.backup(master) if work.backup else Plan()
     try:
         done = _perform_work(job, work, awaited)

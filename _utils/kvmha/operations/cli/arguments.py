@@ -69,6 +69,8 @@ def declare(parser: Parser, verb: Verb) -> None:
     if any(it.name in ("confirm", "allow") for it in verb.parameters) and verb.function != "plan":
         text = "Confirm without a question. Does not replace --allow."
         parser.add_argument("--yes", action="store_true", help=text)
+    text = "Print previews, questions, progress and the result as lines of JSON."
+    parser.add_argument("--json-lines", action="store_true", help=text)
     parser.usage = " ".join([*usage, "[--OPTION [VALUE] | OPTION=VALUE]..."])
     _declare_for_salt(parser)
 

@@ -130,12 +130,8 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         given, options = arguments.parse(parser, verb, words, verbs)
         if name == "check" and options.files and not given:
             return _check(options)
-        from kvmha.core.read_only import is_promised
-        from kvmha.operations.cli import salt_run
-
-        call = salt_run.look if is_promised(verb.description) else salt_run.run
-        call(arguments.for_salt(verb, given, options), options)
-    elif name in HOST_VERBS:
+        return _run_function(verb, given, options)
+    if name in HOST_VERBS:
         options = parser.parse_args([f"--{it}" if it.startswith("minion=") else it for it in words])
         from kvmha.operations.cli.salt_run import run_on_hosts
 
@@ -144,6 +140,25 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         from kvmha.operations.cli.completion import script
 
         sys.stdout.write(script(parser.parse_args(words).shell))
+    return 0
+
+
+def _run_function(verb: Verb, given: Mapping[str, str], options: argparse.Namespace) -> int:
+    if verb.function == "overview" and options.json_lines:
+        from kvmha.operations.cli.completion import config_dir
+        from kvmha.operations.cli.shared_overview import follow
+
+        return follow(config_dir(options.config_dir), given.get("minion", ""))
+    from kvmha.core.read_only import is_promised
+    from kvmha.operations.cli import salt_run
+
+    call = salt_run.look if is_promised(verb.description) else salt_run.run
+    command = functools.partial(call, arguments.for_salt(verb, given, options), options)
+    if options.json_lines:
+        from kvmha.operations.cli import json_lines
+
+        return json_lines.run(command, confirms=getattr(options, "yes", False))
+    command()
     return 0
 
 

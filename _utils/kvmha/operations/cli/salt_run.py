@@ -101,6 +101,8 @@ def as_salt_run(
     sys.argv = ["salt-run", *(f"--{key}={it}" for key, it in passed.items() if it), *words]
     confirms = getattr(options, "yes", False)
     user = attendant.Attendant(_answer if is_on_terminal() and not confirms else None, confirms)
+    if getattr(options, "json_lines", False):
+        user = attendant.current()
     try:
         with attendant.present(user):
             yield

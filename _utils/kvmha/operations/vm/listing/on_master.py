@@ -197,9 +197,16 @@ def text(answer: Mapping[str, Any]) -> str:
     return "\n".join([shown, *notes]) if rows else "The pillar has no VMs."
 
 
+def usage_texts(row: Mapping[str, Any]) -> dict[str, str]:
+    """Return label -> text for the usage in a VM's ``row``; empty if it does not run."""
+    if not row["usage"]:
+        return {}
+    return dict(zip(_USAGE, serialize.from_dict(VmUsage, row["usage"]).cells(), strict=True))
+
+
 def _usage_rows(vms: Mapping[str, Any]) -> list[tuple[str, ...]]:
-    used = {vm: serialize.from_dict(VmUsage, it["usage"]) for vm, it in vms.items() if it["usage"]}
-    return [("vm", *_USAGE), *((vm, *it.cells()) for vm, it in used.items())]
+    rows = ((vm, *usage_texts(it).values()) for vm, it in vms.items() if it["usage"])
+    return [("vm", *_USAGE), *rows]
 
 
 def _label_rows(vms: Mapping[str, Any]) -> list[tuple[str, ...]]:
