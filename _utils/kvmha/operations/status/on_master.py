@@ -133,10 +133,10 @@ def support(
     return views_support.facts(cluster, master.document(spec), versions) | {"agents": agents}
 
 
-def host_figures(master: Master, seen: Snapshot) -> dict[str, Figures]:
-    """Return memory, CPUs, space and VM usage of each node that has responded for ``seen``."""
+def host_figures(master: Master) -> dict[str, Figures]:
+    """Return memory, CPUs, space and VM usage of each node; the status reports missing nodes."""
     nodes = Nodes.of(master, *master.cluster(None))
-    answers = nodes.try_each([it.name for it in seen.nodes if it.answered], figures)
+    answers = nodes.try_each(nodes.minions, figures)
     return {node: it for node, it in answers.items() if isinstance(it, Figures)}
 
 

@@ -20,7 +20,7 @@ from kvmha.operations.vm.listing.on_master import listing, usage_texts
 def collect(master: Master) -> dict[str, Any]:
     """Return the ``state`` of the cluster, from its status and its list of VMs."""
     cluster, found = master.cluster(None)[1], serialize.from_dict(Status, status(master))
-    tables = Overview(cluster, found, host_figures(master, found.snapshot))
+    tables = Overview(cluster, found, host_figures(master))
     vms = {vm.name: vm for vm in cluster.vms}
     rows = listing(master, ())["vms"]
     notes = list(zip(found.note_codes, found.notes, strict=True))

@@ -18,6 +18,6 @@ def report_cluster(master: Master, path: str) -> dict[str, Any]:
     if path:
         with needing_drawsvg():
             from kvmha.observing.views.page import html  # noqa: PLC0415 - an optional library
-        overview = Overview(master.cluster(None)[1], found, host_figures(master, found.snapshot))
+        overview = Overview(master.cluster(None)[1], found, host_figures(master))
         files.write(path, html.of_cluster(overview))
     return {"text": wording.of_cluster(found), "written": [path] if path else []}
