@@ -43,6 +43,7 @@ _ISCSI = Site(pillars.EXAMPLES / "iscsi.sls", iscsi=True, kernel="compiled")
 _LUNS = ("sbd", "vmstore", "gfs")
 _AGEING = Site(pillars.on_both_filesystems(2), nodes=2, mem="1536M", bmc=True, iscsi=True)
 UNATTENDED = Site(pillars.unattended(), iscsi=True, uplinks=True)
+WITH_CONSOLES = Site(pillars.with_consoles(), nodes=2, mem="1536M")
 MANY_VMS = Site(pillars.many_vms(0), namespaces=True, deployed=False)
 # The file's other tests need a newer swtpm than Debian 12 and 13 have.
 _OLD_SWTPM = {"long/test_tpm_migrates.py": ["an_old_swtpm"]}

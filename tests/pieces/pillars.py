@@ -195,6 +195,13 @@ def ready_for_sles_16() -> Pillar:
     return cluster(2, storage=storage, libvirt=_LIBVIRT, vms=vms)
 
 
+def with_consoles() -> Pillar:
+    """Return two nodes, and a Linux guest that migrates and has the default consoles."""
+    web1 = _linux("web1", 1) | {"migrate": True, "heartbeat": "cpu", "monitor_interval": "60s"}
+    backups = {"directory": GFS2["mount"]}
+    return cluster(2, storage=_two_filesystems(), libvirt=_LIBVIRT, vms=[web1], vm_backups=backups)
+
+
 def under_selinux() -> Pillar:
     """Return two nodes with disk leases, and a Linux guest that migrates and has a check.
 

@@ -16,7 +16,8 @@ def state_of(site):
 
 def test_a_sound_cluster(site_with):
     site = site_with({"vms[0].tags": ["web"]})
-    state, (host,) = state_of(site), site.cluster.active_on("vm-web1")
+    state = state_of(site)
+    (host,) = (name for name, it in site.cluster.hosts.items() if "web1" in it.domains)
     assert state["problems"] == [] and state["failover"]["text"] == "A failover would work now"
     assert [it["name"] for it in state["hosts"] if "web1" in it["vms"]] == [host]
     assert {it["name"] for it in state["storage"]} == {"/srv/vmstore", "/srv/fast"}
