@@ -6,6 +6,8 @@ from dataclasses import replace
 
 import yaml
 
+from kvmha.jobs import lock
+from kvmha.jobs.scope import Scope
 from kvmha.operations.vm.importing import format_ovf
 
 
@@ -30,3 +32,12 @@ def test_a_repeated_import_tells_the_faults_of_its_source(site_with, monkeypatch
     assert "check the source: cut" in site.type(command).answer["notes"]
     site.document = site.document | {"vms": [*site.document["vms"], entry]}
     assert "check the source: cut" in site.type(command).answer["notes"]
+
+
+def test_an_import_queues_only_for_its_own_name(site_with, monkeypatch):
+    site, join, scopes = site_with(), lock._join, []
+    monkeypatch.setattr(lock, "_join", lambda *it: scopes.append(it[1].scope) or join(*it))
+    command = "import_vm /srv/vmstore/in/vm.ova networks='{VM Network: {bridge: br0}}'"
+    assert site.type(f"{command} test=True").status == 0 and not scopes
+    assert site.type(command).status == 0
+    assert Scope(("Buro-1",)) in scopes and not any(it.excludes(Scope(("db1",))) for it in scopes)

@@ -9,10 +9,11 @@ from typing import Any
 
 from kvmha.core import printable
 from kvmha.core.errors import InvalidInput, KvmhaError, texts
-from kvmha.jobs import saved_entries
+from kvmha.jobs import lock, saved_entries
 from kvmha.jobs.job import Job, refuse
 from kvmha.jobs.runner import JobStep, Work, run
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.jobs.scope import Scope
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.vm.importing import desired, on_node
 from kvmha.operations.vm.importing.desired import Drivers, Networks, Request, Survey
@@ -29,7 +30,8 @@ def apply(
     """
     entry: dict[str, Any] = {}
     work = partial(_plan, request=request, networks=networks, virtio=virtio, entry=entry)
-    result = run(master, f"the import of {request.path}", work, confirm="", test=test, needs=BASIC)
+    title, scope = f"the import of {request.path}", Scope((request.name,) if request.name else ())
+    result = run(master, title, work, confirm="", test=test, needs=BASIC, scope=scope)
     return result | ({"entry": entry} if entry else {})
 
 
@@ -52,6 +54,8 @@ def _plan(
     request = replace(request, filesystem=filesystem, uses_v2v=bool(with_v2v))
     survey = job.ask(node, on_node.survey, request)
     request = replace(request, name=survey.name)
+    if lock.own_ticket():  # by default, the source has the name
+        lock.acquire(job.master, job.cluster, job.title, Scope((survey.name,)))
     faults = [printable.line(f"check the source: {text}") for text in survey.machine.obstacles]
     if survey.imported and any(vm.name == survey.name for vm in job.cluster.vms):
         return Work(notes=[*faults, f"{survey.name} is imported, and in the pillar"])
