@@ -25,7 +25,7 @@ _PORTS = range(1024, 65536)  # the command runs as root, for any user with a rol
 
 def is_wanted(given: Mapping[str, str], options: argparse.Namespace) -> bool:
     """Return True if the command opens a console; raise WrongUsage for a wrong ``--vnc``."""
-    wants_data = options.out or given.get("screenshot") or getattr(options, "json_lines", False)
+    wants_data = options.out or given.get("screenshot") or options.json_lines
     if (port := options.vnc) is None:
         return not wants_data and is_on_terminal() and sys.stdout.isatty()
     if wants_data:

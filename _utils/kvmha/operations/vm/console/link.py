@@ -65,7 +65,17 @@ def ssh_words(key: Key, access: Access) -> list[str]:
     host_keys = map(format_openssh.public_key, access.host_keys)
     files.write(known, "".join(f"{format_openssh.known_host([_ALIAS], it)}\n" for it in host_keys))
     options = [f"-o{option}" for option in (*_OPTIONS, f'UserKnownHostsFile="{known}"')]
-    return ["ssh", "-F", "/dev/null", "-T", *options, "-i", str(key.path), f"-l{access.user}", address]
+    return [
+        "ssh",
+        "-F",
+        "/dev/null",
+        "-T",
+        *options,
+        "-i",
+        str(key.path),
+        f"-l{access.user}",
+        address,
+    ]
 
 
 class Link:

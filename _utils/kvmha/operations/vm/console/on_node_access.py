@@ -86,7 +86,7 @@ def _python(runner: Runner) -> str:
 
 
 def _own_address(here: NodeContext) -> str:
-    """Return the address from which this host reaches the master, or else that of its first link."""
+    """Return the address from which this host reaches the master, or else its first link."""
     if master := urlsplit(here.minion.opts.get("master_uri", "")).hostname:
         with suppress(OSError):
             family, kind, _, _, target = socket.getaddrinfo(master, 1, type=socket.SOCK_DGRAM)[0]

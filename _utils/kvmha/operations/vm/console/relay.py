@@ -98,7 +98,9 @@ class Serial:
         libvirt.virEventAddHandle(0, _READABLE, on_input, None, None)
         libvirt.virEventAddTimeout(1000, _IGNORE, None, None)
         while not (self._is_left or self._is_closed):
-            if libvirt.virEventRunDefaultImpl() < 0 or not libvirt.virConnectIsAlive(guest.connection):
+            if libvirt.virEventRunDefaultImpl() < 0 or not libvirt.virConnectIsAlive(
+                guest.connection
+            ):
                 return GONE
         return LEFT if self._is_left else guest.ending()
 

@@ -84,7 +84,8 @@ def serial(connect: Connect) -> None:
 
     with _raw(keeps_newlines=True), until_left(send) as left:
         while not left:
-            with closing(_when_available(connect, left)) as link:
+            link = _when_available(connect, left)
+            with closing(link):
                 tell(f"connected to {link.vm} on {link.host}; leave with Ctrl-]")
                 with _raw(keeps_newlines=False):
                     try:

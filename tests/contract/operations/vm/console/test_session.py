@@ -57,6 +57,12 @@ def types(terminal: Terminal, word: str, times: int = 1) -> None:
         return "" if terminal.read().count("connected to web1") == times else terminal.read()
 
     eventually(missing, timeout=60, interval=0.1)
+
+    def silent() -> str:  # the firmware drops input
+        terminal.type("z")
+        return "" if "Z" in terminal.read().rpartition("connected")[2] else terminal.read()
+
+    eventually(silent, timeout=60, interval=0.2)
     terminal.type(word)
     terminal.until(word.upper(), timeout=60)
 
