@@ -21,6 +21,7 @@ from kvmha.core.errors import KvmhaError, Refused, TimedOut, of_system
 from kvmha.core.immutable import immutable
 from kvmha.core.values import utc
 from kvmha.core.wait import eventually
+from kvmha.jobs import roles
 from kvmha.jobs.salt_adapter import commands
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.jobs.scope import CLUSTER, Scope
@@ -72,6 +73,7 @@ def acquire(master: Master, cluster: ClusterSpec, job: str, scope: Scope = CLUST
     A process that needs more than it has goes to the end of the queue, so none wait in a circle.
     Raises Outdated if the command can begin again, and has to.
     """
+    roles.require_scope(master, scope)
     path = _path(master, cluster)
     if path in _held and _held[path].ticket.scope.covers(scope):
         return

@@ -15,7 +15,7 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.names import confirmation, is_vm_resource, names_in, vm_name_of
 from kvmha.core.plan import Disruption, Plan
-from kvmha.jobs import agreed_plan, attendant, busy_vms, incidents, lock, progress
+from kvmha.jobs import agreed_plan, attendant, busy_vms, incidents, lock, progress, roles
 from kvmha.jobs.focus import Focus
 from kvmha.jobs.job import Job
 from kvmha.jobs.salt_adapter import commands
@@ -124,6 +124,7 @@ def run(
         job, work, scope = _planned(
             master, title, plan, scope, awaited, test=test or bool(window), **given
         )
+        roles.require_scope(master, scope)
     work = work.for_user(is_asked=asks)
     again = partial(run, master, title, plan, test=False, scope=scope, **given)
     if not work.steps:  # an earlier run, which this one has waited for, may have had incidents

@@ -13,7 +13,8 @@ from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.names import is_selector
 from kvmha.core.names import names_in as names_in  # noqa: PLC0414 - for the runner's files
 from kvmha.core.plan import Plan
-from kvmha.jobs import draft, lock, progress
+from kvmha.jobs import draft, lock, progress, role_verbs
+from kvmha.jobs.role_file import Role
 from kvmha.jobs.salt_adapter import commands, misplaced
 from kvmha.jobs.salt_adapter.log import keep_quiet
 from kvmha.jobs.salt_adapter.master import Master
@@ -45,7 +46,7 @@ def answer_of(
             return with_current_pillar(
                 opts,
                 lambda: master_of(opts, own, minion, applies_pillar=applies_pillar),
-                lambda it: it.call(function, **given, **_with_selected_vms(it, kwargs)),
+                lambda it: it.call(function, **given, **_permitted(it, kwargs)),
             )
     except (KvmhaError, SaltException) as error:
         if isinstance(error, Refused) or is_refusal(error):
@@ -125,6 +126,16 @@ def view(
         return status | answer
     problems = {"problems": answer["problems"]} if "problems" in answer else {}
     return status | {"text": text(answer)} | problems
+
+
+def _permitted(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]:
+    """Return ``kwargs`` without selectors; raise Refused if the caller's role lacks these VMs."""
+    kwargs = _with_selected_vms(master, kwargs)
+    if (call := role_verbs.current()) and call.needs is Role.OPERATOR:
+        from kvmha.jobs import role_targets  # noqa: PLC0415 - ADR 80
+
+        role_targets.require(call, master, kwargs.get("vms"))
+    return kwargs
 
 
 def _with_selected_vms(master: Master, kwargs: dict[str, Any]) -> dict[str, Any]:

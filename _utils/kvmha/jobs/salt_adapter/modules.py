@@ -18,6 +18,7 @@ from kvmha.core.names import confirmation, confirms
 from kvmha.core.plan import Plan
 from kvmha.core.salt_commands import salt_call
 from kvmha.core.secrets import without_values
+from kvmha.jobs import role_verbs
 from kvmha.jobs.salt_adapter import misplaced, notices
 from kvmha.jobs.salt_adapter.arguments import by_name, open_to_any, unknown, without_salts
 from kvmha.jobs.salt_adapter.internal_errors import reporting_errors
@@ -61,7 +62,7 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
 
     The signature shown to Salt accepts any keyword, so that this decorator can report unknown
     keywords. If they were left to Salt, ``salt-run`` would exit with 0, and salt-api would drop
-    them silently.
+    them silently. If the caller has a role, it must admit the converted arguments.
     """
     from kvmha.jobs.salt_adapter.commands import interruption, recorded  # noqa: PLC0415 - ADR 80
 
@@ -90,8 +91,17 @@ def typed(function: Callable[P, R]) -> Callable[..., Any]:
         for name in ("silent", "interval"):
             if given.get(name, 0) < 0:
                 return failed(f"{name} must not be negative")
+        return performed(asked, listed, given)
+
+    def performed(asked: misplaced.Call, listed: tuple[Any, ...], given: dict[str, Any]) -> Any:
+        opts = function.__globals__.get("__opts__", {})
+        paths = {"paths": listed} if listed else {}
+        try:
+            admitted = role_verbs.admit(opts, function.__name__, given | paths)
+        except KvmhaError as error:
+            return failed(str(error))
         answer: Any = {"retcode": 1}
-        with signals.noted() as received, asked.watched():
+        with signals.noted() as received, asked.watched(), role_verbs.during(admitted):
             answer = asked.explained(run(*listed, **given))
         if received and isinstance(answer, dict) and answer.get("retcode"):
             return failed(interruption(received[0]))
@@ -146,6 +156,8 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
     root. Without this check, a remote caller could read and replace any file. ``opts`` is
     ``__opts__``, which shows whether the running program is salt-call, salt-run or a daemon.
     """
+    if path and role_verbs.caller():
+        raise Refused(f"{path}: no role may name a file of the master", hint=role_verbs.AS_ROOT)
     if path and not is_local_call(opts):
         hint = f"use {salt_call()} on that host, or pass the file's content to an export as text="
         if opts.get("__role") == "master":
@@ -155,8 +167,12 @@ def own_path(opts: Mapping[str, Any], path: Name) -> Name:
 
 
 def is_local_call(opts: Mapping[str, Any]) -> bool:
-    """Return True if the caller is salt-call or salt-run on this host, and not a daemon."""
-    return str(opts.get("__cli", "")).endswith(("salt-call", "salt-run"))
+    """Return True if the caller is salt-call or salt-run on this host, and not a daemon.
+
+    A user with a role counts as a remote caller, since the files of the master are not that user's.
+    """
+    is_program = str(opts.get("__cli", "")).endswith(("salt-call", "salt-run"))
+    return is_program and not role_verbs.caller()
 
 
 def user_errors(function: Callable[P, R]) -> Callable[P, R]:

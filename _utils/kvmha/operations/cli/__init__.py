@@ -18,9 +18,7 @@ def main(argv: list[str] | None = None) -> int:
         sys.stdout.reconfigure(errors="backslashreplace")  # the locale may be ASCII
     try:
         try:
-            from kvmha.operations.cli.dispatch import perform
-
-            return perform(sys.argv[1:] if argv is None else argv)
+            return _perform(sys.argv[1:] if argv is None else argv)
         finally:
             sys.stdout.flush()  # at the exit, Python itself would report a closed pipe
     except KeyboardInterrupt:
@@ -35,6 +33,18 @@ def main(argv: list[str] | None = None) -> int:
             raise
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)  # Python would try again at the exit
         return _cannot_write(os.strerror(error.errno))
+
+
+def _perform(argv: list[str]) -> int:
+    from kvmha.core.errors import KvmhaError
+    from kvmha.operations.cli import dispatch, roles
+
+    try:
+        roles.enter(argv, dispatch.all_verbs)
+    except KvmhaError as error:
+        sys.stderr.write(f"kvmha: {error}\n")
+        return 1
+    return dispatch.perform(argv)
 
 
 def _cannot_write(reason: str) -> int:

@@ -18,6 +18,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.salt_commands import as_typed, reworded_by
 from kvmha.operations.cli import arguments
 from kvmha.operations.cli.arguments import Parser, WrongUsage
+from kvmha.operations.cli.roles import declare_setup_access
 from kvmha.operations.cli.runner_verbs import Verb, dashed, names_in, text, verb_in
 from kvmha.unattended.command.verbs import HOST_VERBS
 
@@ -44,7 +45,7 @@ def all_verbs() -> Verbs:
     for path in Path(*loader.dirs()["runners"]).glob("kvmha*.py"):
         found |= dict.fromkeys(names_in(path.read_text(encoding="utf-8")), path)
     found["check"] = found["validate-pillar"]
-    return {**dict.fromkeys([*HOST_VERBS, "help", "completion"]), **found}
+    return {**dict.fromkeys([*HOST_VERBS, "help", "completion", "setup-access"]), **found}
 
 
 def read_verb(name: str, verbs: Verbs) -> Verb | None:
@@ -115,6 +116,8 @@ def _declared(parser: Parser, name: str, verb: Verb | None, verbs: Verbs) -> Par
         arguments.declare(parser, verb)
     elif name in HOST_VERBS:
         arguments.declare_of_host(parser, HOST_VERBS[name])
+    elif name == "setup-access":
+        declare_setup_access(parser)
     elif name == "help":
         parser.add_argument("verb", choices=list(verbs))
     else:
@@ -136,6 +139,10 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         from kvmha.operations.cli.salt_run import run_on_hosts
 
         run_on_hosts(name, options)
+    elif name == "setup-access":
+        from kvmha.operations.cli import setup_access
+
+        return setup_access.perform(parser.parse_args(words))
     else:
         from kvmha.operations.cli.completion import script
 

@@ -34,7 +34,7 @@ _GROUPS = {
     "Maintenance": "kvmha_maintenance",
     "Whole cluster": "start stop poweroff continue-without",
     "Tests": "kvmha_drills kvmha_notifications",
-    "This command": "help completion",
+    "This command": "help completion setup-access",
 }
 _FRAME = """\
 usage: kvmha VERB [ARGUMENT...] [--test] [--yes] [--json]
