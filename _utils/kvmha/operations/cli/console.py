@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from kvmha.core.errors import KvmhaError
 from kvmha.core.salt_commands import as_typed
+from kvmha.jobs import role_verbs
 from kvmha.operations.cli.arguments import WrongUsage, is_on_terminal
 
 if TYPE_CHECKING:
@@ -49,7 +50,7 @@ def run(given: Mapping[str, str], options: argparse.Namespace) -> int:
         from kvmha.operations.vm.console.on_node_access import SCREEN, SERIAL
 
         opts, kind = configuration(), SCREEN if options.vnc else SERIAL
-        call = partial(_with_master, opts, given, kind)
+        call = partial(with_master, opts, given, kind)
         connect = partial(call, opening.connect)
         try:
             if kind == SERIAL:
@@ -65,7 +66,7 @@ def run(given: Mapping[str, str], options: argparse.Namespace) -> int:
     return 0
 
 
-def _with_master(
+def with_master(
     opts: Mapping[str, Any],
     given: Mapping[str, str],
     kind: str,
@@ -90,7 +91,7 @@ def _with_master(
 
 def _caller() -> pwd.struct_passwd:
     """Return the user who has typed the command, also through sudo."""
-    name = os.environ.get("KVMHA_ROLE_USER") or os.environ.get("SUDO_USER")
+    name = role_verbs.caller() or os.environ.get("SUDO_USER")
     try:
         return pwd.getpwnam(name) if name and not os.getuid() else pwd.getpwuid(os.getuid())
     except KeyError:

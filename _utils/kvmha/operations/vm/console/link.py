@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ipaddress
 import re
 import socket
 import tempfile
@@ -55,11 +54,8 @@ def new_key() -> Iterator[Key]:
 
 def ssh_words(key: Key, access: Access) -> list[str]:
     """Return ssh and its arguments, up to the remote command. A node's answer is not trusted."""
-    try:
-        address = str(ipaddress.ip_address(access.address))
-    except ValueError:
-        address = ""
-    if not address or not re.fullmatch(r"\w[\w.-]*", access.user):
+    address = access.address
+    if not (re.fullmatch(r"[0-9a-fA-F.:]+", address) and re.fullmatch(r"\w[\w.-]*", access.user)):
         raise KvmhaError(printable.line(f"invalid response: {access.user}@{access.address}"))
     known = key.path.with_name("known_hosts")
     host_keys = map(format_openssh.public_key, access.host_keys)
