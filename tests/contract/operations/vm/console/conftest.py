@@ -19,7 +19,7 @@ _HOST = """
 set -e
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -m 755 /run/sshd /run/libvirt /run/site /run/root /run/migrator
-chown 64100 /run/migrator
+chown 65534 /run/migrator
 mount --bind "$0" /run/site
 mount --bind "$0/libvirt" /run/libvirt
 mount --bind "$0/ssh" /etc/ssh
@@ -27,10 +27,11 @@ mount --bind "$0/passwd" /etc/passwd
 ip link set lo up
 exec /usr/sbin/sshd -D -E "$0/sshd.log" -o "PidFile $0/pid" -o "PasswordAuthentication no"
 """
+# libvirtd must know the uid of migrator: it is that of nobody.
 _USERS = """\
 root:*:0:0::/run/root:/bin/bash
 sshd:*:64099:65534::/run/sshd:/bin/false
-migrator:*:64100:65534::/run/migrator:/bin/sh
+migrator:*:65534:65534::/run/migrator:/bin/sh
 alice:*:64101:65534::/:/bin/sh
 """
 _GUEST = """

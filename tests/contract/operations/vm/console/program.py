@@ -30,7 +30,9 @@ def admit(vm: str, kind: str, key: Key) -> Access:
         document.setdefault("libvirt", {}).setdefault("migration", {})["user"] = user
     on_node_access.SECONDS = int(os.environ.get("SECONDS", on_node_access.SECONDS))
     minion = Minion(opts={"master_uri": "tcp://127.0.0.1:4506"})
-    here = NodeContext(Runner(), load(document), "ha-host1", minion=minion)
+    cluster = load(document)
+    cluster = replace(cluster, vms=(replace(cluster.vms[0], name=vm),))
+    here = NodeContext(Runner(), cluster, "ha-host1", minion=minion)
     if not (access := on_node_access.admit(here, vm, kind, key.public)):
         raise Unavailable(f"{vm} is not running")
     return replace(access, host_keys=(key.public,)) if "OTHER_HOST" in os.environ else access

@@ -53,18 +53,19 @@ def name_of_screen(process: subprocess.Popen[bytes]) -> bytes:
 
 
 def types(terminal: Terminal, word: str, times: int = 1) -> None:
-    def missing() -> str:
-        return "" if terminal.read().count("connected to web1") == times else terminal.read()
+    """Wait for the connection number ``times``, type ``word``, and see the guest's answer."""
 
-    eventually(missing, timeout=60, interval=0.1)
+    def silent() -> str:
+        connections = terminal.read().split("connected to web1")[1:]
+        if len(connections) == times:
+            if "Z" in connections[-1]:
+                return ""
+            terminal.type("z")  # the firmware drops input
+        return f"no echo: {terminal.read()}"
 
-    def silent() -> str:  # the firmware drops input
-        terminal.type("z")
-        return "" if "Z" in terminal.read().rpartition("connected")[2] else terminal.read()
-
-    eventually(silent, timeout=60, interval=0.2)
+    eventually(silent, timeout=120, interval=0.2)
     terminal.type(word)
-    terminal.until(word.upper(), timeout=60)
+    terminal.until(word.upper())
 
 
 def is_restored(terminal: Terminal) -> bool:
