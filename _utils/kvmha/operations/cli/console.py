@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from kvmha.core.errors import KvmhaError
 from kvmha.core.salt_commands import as_typed
 from kvmha.jobs import role_verbs
+from kvmha.jobs.salt_adapter import notices
 from kvmha.operations.cli.arguments import WrongUsage, is_on_terminal
 
 if TYPE_CHECKING:
@@ -44,7 +45,7 @@ def run(given: Mapping[str, str], options: argparse.Namespace) -> int:
     from kvmha.operations.cli.salt_run import as_salt_run, configuration
 
     user = _caller()  # before this process becomes the master's user
-    with as_salt_run([], options):
+    with as_salt_run([], options), notices.collected(are_printed=True):  # each warning once
         from kvmha.operations.vm.console import opening, session, vnc_port
         from kvmha.operations.vm.console.link import Unavailable
         from kvmha.operations.vm.console.on_node_access import SCREEN, SERIAL

@@ -55,6 +55,15 @@ def until_left(on_input: Callable[[bytes], bool]) -> Iterator[list[str]]:
                 is_over = True
 
 
+def unless_left(connect: Connect, left: list[str]) -> Link:
+    """Connect, but end the block of ``until_left`` if the user has left meanwhile."""
+    link = connect()
+    if left:
+        link.close()
+        raise KeyboardInterrupt
+    return link
+
+
 def screen(connect: Connect) -> None:
     """Relay one VNC connection. Raises KvmhaError unless it is ended from this side."""
     is_open = threading.Event()
@@ -64,7 +73,7 @@ def screen(connect: Connect) -> None:
         link.send(data)
         return True
 
-    with until_left(send), closing(connect()) as link:
+    with until_left(send) as left, closing(unless_left(connect, left)) as link:
         is_open.set()
         with suppress(BrokenPipeError):
             link.copy_to(_show)
@@ -103,7 +112,7 @@ def _when_available(connect: Connect, left: list[str]) -> Link:
     told, seconds = "", _FIRST_PAUSE
     while not left:
         try:
-            return connect()
+            return unless_left(connect, left)
         except Unavailable as error:
             if not left and error.message != told:
                 tell(f"{error.message}; waiting, leave with Ctrl-]")
