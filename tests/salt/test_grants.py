@@ -23,7 +23,7 @@ from tests.salt.test_public_functions import RUNNER, functions
 from tests.salt.test_unknown_arguments import runner_parameters
 
 PAGE = (ROOT / "docs/how-to/grants.md").read_text(encoding="utf-8")
-(SETTINGS,) = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL))
+_, SETTINGS = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL))
 RESTART, LIST = map(json.loads, re.findall(r"```json\n(.*?)```", PAGE, re.DOTALL))
 RULES = SETTINGS["external_auth"]["pam"]
 DENIED = "denied"
