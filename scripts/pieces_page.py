@@ -22,10 +22,11 @@ _HEAD = """\
 `./check --long NAME` runs the tests of a piece that have no pass yet. It records each pass with its
 commit in [passes.json](passes.json), and writes this table: commit both, and edit neither.
 The numbers count long tests, and whole files of other tests. [catalog.py](catalog.py) defines the
-pieces. The core pieces, in bold, together show each promise of the [README](../../README.md).
+pieces. A failure erases a test's pass. The last column has the version of kvmha in the oldest pass.
+The core pieces, in bold, together show each promise of the [README](../../README.md).
 
-| piece | subject | runs on | labs | result |
-| --- | --- | --- | --: | --- |
+| piece | subject | runs on | labs | result | oldest |
+| --- | --- | --- | --: | --- | --- |
 """
 
 
@@ -40,6 +41,12 @@ def result(entries: Mapping[str, str]) -> str:
         return "never"
     count = sum(map(bool, entries.values()))
     return "passed" if count == len(entries) else f"{count} of {len(entries)}"
+
+
+def oldest(entries: Mapping[str, str]) -> str:
+    """Return the lowest version of kvmha with which one of ``entries`` has passed."""
+    versions = (it.split()[0] for it in entries.values() if it)
+    return min(versions, key=lambda it: [*map(int, it.split("."))], default="")
 
 
 def page() -> str:
@@ -57,4 +64,5 @@ def _row(piece: Piece, passes: record.Record) -> Sequence[str]:
     name = f"**{piece.name}**" if piece in catalog.CORE else piece.name
     releases = [part.site.release for part in piece.parts if part.site]
     systems = ", ".join(dict.fromkeys(_SYSTEMS[it] for it in releases or [piece.chroot]))
-    return [name, piece.subject, systems, str(len(releases)), result(passes.get(piece.name, {}))]
+    entries = passes.get(piece.name, {})
+    return [name, piece.subject, systems, str(len(releases)), result(entries), oldest(entries)]

@@ -93,7 +93,7 @@ def run(piece: Piece, *, again: bool) -> int:
     result = pieces_page.result(record.read(record.PATH).get(piece.name, {}))
     print(f"\n== {piece.name}: {result}")
     if result == "passed" and status not in (0, _NO_TESTS):
-        print("That counts earlier passes: this run has failed.")
+        print("That counts earlier passes: this run has not run all its tests.")
     if result != "passed":
         print(f"To continue: ./check --long {piece.name}")
     print("Run scripts/generate, and commit tests/pieces and the table of platforms.")

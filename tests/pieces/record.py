@@ -1,4 +1,4 @@
-"""The record of passes: for each piece its entries, each with the commit of its last pass.
+"""The record of passes: for each piece its entries, each with version and commit of its pass.
 
 An entry is a long test, or a whole file of other tests, of which there are thousands.
 """

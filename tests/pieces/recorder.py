@@ -1,4 +1,4 @@
-"""The plugin that records each pass at once, and leaves out the tests that have one."""
+"""The plugin that records each pass and failure at once, and leaves out the tests with a pass."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from kvmha import __version__
 from scripts import pieces_page
 from tests.pieces import catalog, record
 
@@ -71,13 +72,15 @@ class Recorder:
         # A file may have cases for other releases of a program. A test by itself has to run.
         if report.failed or (report.skipped and entry == test):
             self.failed.add(entry)
+        if report.failed:
+            self._record(test, entry, has_passed=False)
         self.phases[test] |= {report.when, "call"} if report.skipped else {report.when}
         if self.phases[test] == _PHASES:
             self.waiting[entry].discard(test)
             if not self.waiting[entry] and entry not in self.failed:
-                self._record(test, entry)
+                self._record(test, entry, has_passed=True)
 
-    def _record(self, test, entry):
+    def _record(self, test, entry, *, has_passed):
         name = self.piece
         if test in self.labs:
             piece, part = self.labs[test]
@@ -87,8 +90,9 @@ class Recorder:
             name = piece.name
         if name:
             self.commit = self.commit or record.commit()
+            result = f"{__version__} {self.commit}" if has_passed else record.NO_PASS
             with record.edited(self.path) as passes:
-                passes.setdefault(name, {})[entry] = self.commit
+                passes.setdefault(name, {})[entry] = result
             if self.path == record.PATH:
                 pieces_page.write()
 

@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from kvmha import __version__
 from kvmha.core.wait import eventually
 from scripts import pieces_page, run_piece
 from tests.conftest import ROOT
@@ -112,6 +113,22 @@ def test_a_failure_a_broken_promise_and_a_skip_are_no_pass():
     fences = case("two", "story.incidents.resets.append('ha-host2')")
     check(*HOSTS, a=case("one", "1 / 0") + fences + case("three", "pytest.skip()") + case("four"))
     assert passed() == ["four"]
+
+
+def test_a_failure_erases_an_earlier_pass(monkeypatch):
+    check(*HOSTS, a=case("one") + case("two"))
+    assert f"| passed | {__version__} |" in Path("README.md").read_text()
+    monkeypatch.setenv("KVMHA_LAB", "foreign")
+    check(a=case("one", "1 / 0") + case("two"))
+    assert passed() == ["one", "two"]
+    monkeypatch.delenv("KVMHA_LAB")
+    check(*HOSTS, "--again")
+    assert passed() == ["two"] and "| 1 of 2 |" in Path("README.md").read_text()
+
+
+def test_a_row_has_the_release_of_its_oldest_pass():
+    assert pieces_page.oldest({"a": "1.10.0 abc", "b": "1.9.1 def+", "c": ""}) == "1.9.1"
+    assert pieces_page.oldest({"c": ""}) == ""
 
 
 def test_a_long_test_without_a_lab_has_no_pass_if_it_is_skipped():
@@ -239,7 +256,7 @@ def test_sigterm_allows_a_cleanup_and_an_installation_and_ends_every_daemon():
 def test_the_command_writes_the_table_and_names_the_commit(tmp_path, monkeypatch, chroot):
     def run(status, commit):
         monkeypatch.setenv("STATUS", str(status))
-        monkeypatch.setenv("PASSES", json.dumps({"one": {"a": "abc", "b": commit}}))
+        monkeypatch.setenv("PASSES", json.dumps({"one": {"a": "1.0.0 abc", "b": commit}}))
         return run_piece.main(["one"]), record.PATH.with_name("README.md").read_text()
 
     monkeypatch.setattr(record, "PATH", tmp_path / "tests/pieces/passes.json")
@@ -255,7 +272,7 @@ def test_the_command_writes_the_table_and_names_the_commit(tmp_path, monkeypatch
     status, table = run(1, "")
     assert status == 1 and "| 1 of 2 |" in table
     assert run(5, "")[0] == 5
-    status, table = run(5, "abc")
+    status, table = run(5, "1.0.0 abc")
     assert status == 0 and "| passed |" in table
     assert run_piece.main(["tow"]) == 2
     clean = record.commit()
@@ -267,12 +284,12 @@ def test_merged_pieces_keep_their_passes_and_give_none_to_another(monkeypatch):
     one, two = (f"tests/long/test_{name}.py::test_it" for name in "ab")
     both = {"long/test_a.py": (), "long/test_b.py": ()}
     pieces = [Piece("merged", "", both), Piece("again", "", {"long/test_a.py": ()})]
-    before = {"merged": {one: "abc"}, "gone": {two: "def"}, "again": {one: ""}}
+    before = {"merged": {one: "1 abc"}, "gone": {two: "1 def"}, "again": {one: ""}}
     Path("passes.json").write_text(json.dumps(before))
     monkeypatch.setattr(record, "PATH", Path("passes.json").absolute())
     monkeypatch.setattr(catalog, "LONG", pieces)
     monkeypatch.setattr(run_piece, "long_tests", lambda: [one, two])
     run_piece.collect()
     after = record.read(record.PATH)
-    assert (after["merged"], after["again"]) == ({one: "abc", two: "def"}, {one: ""})
+    assert (after["merged"], after["again"]) == ({one: "1 abc", two: "1 def"}, {one: ""})
     assert "gone" not in after
