@@ -26,7 +26,7 @@ administrator: ada
 viewer: vera
 operator:
   otto: [db1, 'new*', beta/web1]
-  olga: ['tag:web', 'tier:data', 'big*']
+  olga: ['tag:web', 'tier:data']
 """
 OWN, FOREIGN = "20261227T010000Z", "20260101T010000Z"
 CHANGES = [
@@ -132,16 +132,21 @@ def test_an_operator_restarts_no_later_tier(site_with, more):
 
 
 def test_an_operator_displaces_no_other_vm(site_with, changed):
-    big = {f"vms[{n + 2}]": {"name": f"big{n}", "memory": "600MiB"} for n in range(3)}
-    site = site_with(CLUSTER | big | {"vms[1].memory": "600MiB", "vms[1].priority": 100})
+    site = site_with({"vms[0].memory": "600MiB", "vms[1].memory": "600MiB", "vms[1].priority": 100})
     succeeds(site, "stop_vm db1 confirm=db1")
-    edit_cib(site, lambda root: [room.record(it, 900) for it in root.find("configuration/nodes")])
+
+    def leave_room_only_on_the_host_of_web1(root):
+        for node in root.find("configuration/nodes"):
+            has_web1 = "web1" in site.cluster.hosts[node.get("uname")].domains
+            room.record(node, 900 if has_web1 else 100)
+
+    edit_cib(site, leave_room_only_on_the_host_of_web1)
     site.document = changed(site.document, {"placement.strategy": "utilization"})
     wanted = desired.build(load(site.document), "external/sbd")
     site.cluster.cib = merge.edit(site.cluster.cib, wanted)[0]
-    succeeds(site, "deploy allow=resource_restart")
     for more in ("test=True", "allow=resource_restart"):
-        assert "would also disturb big" in refusal("otto", site, f"start_vm db1 {more}")
+        assert "would also disturb web1" in refusal("otto", site, f"start_vm db1 {more}")
+    admitted("ada", site, "start_vm db1 confirm=web1")
 
 
 def test_an_operator_deploys_no_saved_entry(site):

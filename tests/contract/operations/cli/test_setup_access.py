@@ -1,11 +1,10 @@
 """``kvmha setup-access`` with the real sudo and real users, on overlays in a mount namespace.
 
-No master and no minion runs, so a command that its role admits ends with kvmha's own error.
+No master and no minion runs, so the commands are read-only ones, which need no event bus.
 """
 
 from __future__ import annotations
 
-import json
 import os
 import shlex
 import shutil
@@ -86,15 +85,13 @@ def test_each_user_reaches_the_command_within_a_role(run):
     assert "did you mean vms?" in run("stan", "kvmha vmss", 2)
     assert "no role" not in run("stan", "kvmha check missing.sls", 1)
     assert "needs root" in run("ada", "kvmha setup-access", 1)
-    assert json.loads(run("vera", "kvmha schema --json"))["properties"]
     claims = "KVMHA_ROLE_USER=ada SUDO_USER=ada SALT_CONFIG_DIR=/nowhere"
     assert "vera has the role viewer" in run("vera", f"{claims} kvmha stop-vm db1", 1)
     wrapper = "/usr/local/libexec/kvmha-by-role"
     assert "not allowed to set" in run("vera", f"sudo -n SUDO_USER=ada {wrapper} stop-vm db1", 1)
-    assert "otto is not an operator of db1" in run("otto", "kvmha stop-vm db1", 1)
-    assert "sudo_otto" in run("root", "grep -rh refused /var/cache/salt/master/kvmha")
-    assert "no VM 'db2'" in run("ada", "kvmha stop-vm db2", 1)
-    assert "no role may use schema with" in run("ada", "kvmha schema --path /etc/schema", 1)
+    assert "otto is not an operator of db1" in run("otto", "kvmha console db1", 1)
+    assert "no VM 'db2'" in run("ada", "kvmha console db2", 1)
+    assert "no role may use support with" in run("ada", "kvmha support --path /etc/report", 1)
 
 
 def test_a_second_run_changes_nothing_and_a_removal_closes_the_way(run):
