@@ -18,6 +18,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.salt_commands import as_typed, reworded_by
 from kvmha.operations.cli import arguments
 from kvmha.operations.cli.arguments import Parser, WrongUsage
+from kvmha.operations.cli.roles import declare_setup_access
 from kvmha.operations.cli.runner_verbs import Verb, dashed, names_in, text, verb_in
 from kvmha.unattended.command.verbs import HOST_VERBS
 
@@ -26,6 +27,7 @@ _CHECK = (
     "Check a pillar, and show what follows from it. Changes nothing.\n"
     "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
 )
+_VNC = "Serve the screen on this port of 127.0.0.1; with -, once on stdin and stdout."
 _OF_OTHER_TOOLS = {
     **dict.fromkeys(("create", "add"), "kvmha create-vm --help"),
     **dict.fromkeys(("delete", "destroy", "remove"), "kvmha delete-vm --help"),
@@ -44,7 +46,7 @@ def all_verbs() -> Verbs:
     for path in Path(*loader.dirs()["runners"]).glob("kvmha*.py"):
         found |= dict.fromkeys(names_in(path.read_text(encoding="utf-8")), path)
     found["check"] = found["validate-pillar"]
-    return {**dict.fromkeys([*HOST_VERBS, "help", "completion"]), **found}
+    return {**dict.fromkeys([*HOST_VERBS, "help", "completion", "setup-access"]), **found}
 
 
 def read_verb(name: str, verbs: Verbs) -> Verb | None:
@@ -113,8 +115,12 @@ def _instead_of(name: str, verbs: Verbs) -> str:
 def _declared(parser: Parser, name: str, verb: Verb | None, verbs: Verbs) -> Parser:
     if verb:
         arguments.declare(parser, verb)
+        if name == "console":
+            parser.add_argument("--vnc", metavar="PORT", help=_VNC)
     elif name in HOST_VERBS:
         arguments.declare_of_host(parser, HOST_VERBS[name])
+    elif name == "setup-access":
+        declare_setup_access(parser)
     elif name == "help":
         parser.add_argument("verb", choices=list(verbs))
     else:
@@ -136,6 +142,10 @@ def _run(name: str, words: Sequence[str], verbs: Verbs) -> int:
         from kvmha.operations.cli.salt_run import run_on_hosts
 
         run_on_hosts(name, options)
+    elif name == "setup-access":
+        from kvmha.operations.cli import setup_access
+
+        return setup_access.perform(parser.parse_args(words))
     else:
         from kvmha.operations.cli.completion import script
 
@@ -149,6 +159,11 @@ def _run_function(verb: Verb, given: Mapping[str, str], options: argparse.Namesp
         from kvmha.operations.cli.shared_overview import follow
 
         return follow(config_dir(options.config_dir), given.get("minion", ""))
+    if verb.function == "console":
+        from kvmha.operations.cli import console
+
+        if console.is_wanted(given, options):
+            return console.run(given, options)
     from kvmha.core.read_only import is_promised
     from kvmha.operations.cli import salt_run
 
