@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from lab import chroot, control, recipe, saltmaster, shell
+from lab import chroot, cockpit, control, recipe, saltmaster, shell
 from lab.api import Lab
 from lab.build import build
 from lab.errors import LabError, NotUp
@@ -128,6 +128,11 @@ def _guest(lab: Lab, args: argparse.Namespace) -> int:
     return 0
 
 
+def _page(lab: Lab, args: argparse.Namespace) -> int:
+    _say(cockpit.of_lab(lab.spec, args.port).text())
+    return 0
+
+
 def _simple(verb: str, *names: str) -> Callable[[Lab, argparse.Namespace], int]:
     def do(lab: Lab, args: argparse.Namespace) -> int:
         getattr(lab, verb)(*(getattr(args, name) for name in names))
@@ -194,6 +199,8 @@ def _parser() -> argparse.ArgumentParser:
          "I/O on a shared disk waits, without an error", "node", "disk")  # fmt: skip
     verb("disk-heal", _simple("disk_heal", "node", "disk"), "restore a shared disk", "node", "disk")
     verb("guest", _guest, "ask a Linux guest about its journal, over the network", "address")
+    page = verb("page", _page, "start Cockpit on the master, and print address and login")
+    page.add_argument("--port", type=int, default=0, help="on 127.0.0.1; default: a free one")
     evidence = verb("evidence", _evidence, "collect journals, cluster state and logs")
     evidence.add_argument("folder", nargs="?", type=Path)
     return parser
@@ -219,7 +226,7 @@ def main() -> int:
     except KeyboardInterrupt:
         print(f"lab {args.verb}: interrupted", file=sys.stderr)
         return 130
-    if args.verb not in ("up", "status", "ssh"):
+    if args.verb not in ("up", "status", "ssh", "page"):
         _say(f"{args.verb}: {time.monotonic() - start:.1f} s")
     return status
 

@@ -11,7 +11,7 @@ import time
 from typing import Any
 
 from kvmha.core import files
-from lab import control, recipe, saltmaster
+from lab import cockpit, control, recipe, saltmaster
 from lab.api import Lab, Node
 from lab.errors import LabError
 from lab.guest_client import Guest
@@ -38,6 +38,9 @@ def main(argv: list[str] | None = None) -> int:
             files.write(args.report, json.dumps(report, indent=2) + "\n")
             _say(f"report: {args.report}")
         keep = args.keep
+        if keep:
+            _say("== Starting Cockpit on the master")
+            _say(cockpit.of_lab(lab.spec).text())
         return 0
     except LabError as error:
         _say(f"error: {error}")
@@ -128,6 +131,7 @@ def _end(lab: Lab, keep: bool) -> None:
             f"  python3 -m lab ssh --name {lab.name} ha-host1\n"
             f"  python3 -m lab run --name {lab.name} ha-host1 crm_mon -1\n"
             f"  python3 -m lab guest --name {lab.name} {GUEST_ADDRESS}\n"
+            f"  python3 -m lab page --name {lab.name}\n"
             f"  python3 -m lab down --name {lab.name}"
         )
         return
@@ -139,7 +143,7 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="demo", description=__doc__)
     parser.add_argument("--report", metavar="FILE", help="write the figures as JSON")
     parser.add_argument("--install-only", action="store_true", help="install packages, and exit")
-    parser.add_argument("--keep", action="store_true", help="leave the lab up")
+    parser.add_argument("--keep", action="store_true", help="leave the lab up, with its page")
     parser.add_argument("--salt", choices=("3006", "3008"), default="3008")
     parser.add_argument("--image", choices=("bare", "prepared"), default="bare")
     parser.add_argument(
