@@ -127,6 +127,7 @@ class SimulatedWorld:
     steps: list[str] = field(default_factory=list)
     unrendered: list[str] = field(default_factory=list)  # Salt's errors in the master's pillar
     lag: dict[str, float] = field(default_factory=dict)  # seconds by which a minion replies late
+    minion: type[Minion] = Minion
 
     def __post_init__(self) -> None:
         self._records = self.records()
@@ -222,7 +223,7 @@ class SimulatedWorld:
             if kwargs.get("spec") and self.pillars[name]["kvmha"] != fresh["kvmha"]:
                 self.pillars[name] = fresh  # as ``node_calls.Minion.document`` does
             pillar = _as_the_job_sees(self.pillars[name], function, kwargs)
-        node = Minion(self.cluster, self.cluster.hosts[name], pillar, fresh, self.keys)
+        node = self.minion(self.cluster, self.cluster.hosts[name], pillar, fresh, self.keys)
         if call_log.is_changing(function):
             return _answer(node, function, kwargs)
         # Kills repeat most questions, so an answer is kept for the state in which it was given.
