@@ -30,6 +30,7 @@ if __name__ == "__main__":
     if verb in ("console", "setup-access") or (verb == "overview" and "--json-lines" in arguments):
         source = __file__.removesuffix("/tests/page/python.py")
         sys.path[:1] = [f"{source}/_utils", source]
+        sys.executable = f"{home}/bin/python3"  # setup-access records its folder
         from tests.page.stand_in import perform
 
         perform(home, words)

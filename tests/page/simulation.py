@@ -99,7 +99,7 @@ class Simulation:
 
     @contextmanager
     def holding(self) -> Iterator[Callable[[], None]]:
-        """Hold all jobs before their next change. Yields a function that waits until one is held."""
+        """Hold all jobs before their next change. Yields a function that waits for the first."""
         held = self.home / shared_world.HELD
         with shared_world.locked(self.home / shared_world.GATE):
             held.unlink(missing_ok=True)
