@@ -16,13 +16,14 @@ from selenium.webdriver.remote.webelement import WebElement
 from selenium.webdriver.support.select import Select
 from selenium.webdriver.support.wait import WebDriverWait
 
+SECONDS = 60
 _PASSING = (NoSuchElementException, StaleElementReferenceException)
 
 
 def until(driver: WebDriver, holds: Callable[[], object], wanted: str):
     """Return the first true result of ``holds``; fail with the page's text."""
     try:
-        return WebDriverWait(driver, 60, 0.05, _PASSING).until(lambda _: holds())
+        return WebDriverWait(driver, SECONDS, 0.05, _PASSING).until(lambda _: holds())
     except TimeoutException:
         shown = driver.find_element(By.TAG_NAME, "body").text[-3000:]
         raise AssertionError(f"the page does not get {wanted}:\n{shown}") from None
