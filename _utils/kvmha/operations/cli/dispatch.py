@@ -27,6 +27,7 @@ _CHECK = (
     "Check a pillar, and show what follows from it. Changes nothing.\n"
     "Files need neither root nor Salt. Without a file, the master's rendered pillar is checked."
 )
+_VNC = "Serve the screen on this port of 127.0.0.1; with -, once on stdin and stdout."
 _OF_OTHER_TOOLS = {
     **dict.fromkeys(("create", "add"), "kvmha create-vm --help"),
     **dict.fromkeys(("delete", "destroy", "remove"), "kvmha delete-vm --help"),
@@ -114,6 +115,8 @@ def _instead_of(name: str, verbs: Verbs) -> str:
 def _declared(parser: Parser, name: str, verb: Verb | None, verbs: Verbs) -> Parser:
     if verb:
         arguments.declare(parser, verb)
+        if name == "console":
+            parser.add_argument("--vnc", metavar="PORT", help=_VNC)
     elif name in HOST_VERBS:
         arguments.declare_of_host(parser, HOST_VERBS[name])
     elif name == "setup-access":
@@ -156,6 +159,11 @@ def _run_function(verb: Verb, given: Mapping[str, str], options: argparse.Namesp
         from kvmha.operations.cli.shared_overview import follow
 
         return follow(config_dir(options.config_dir), given.get("minion", ""))
+    if verb.function == "console":
+        from kvmha.operations.cli import console
+
+        if console.is_wanted(given, options):
+            return console.run(given, options)
     from kvmha.core.read_only import is_promised
     from kvmha.operations.cli import salt_run
 
