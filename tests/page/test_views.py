@@ -13,8 +13,8 @@ MARKUP = "<img src=x><b id=injected>bold</b>"
 def test_a_viewer_sees_all_and_has_no_action(viewer):
     see(viewer, "#health", "Healthy")
     see(viewer, "#failover", "A failover would work now")
-    see(viewer, f"#hosts {row('ha-host1')}", "128")
-    see(viewer, f"#storage {row('vmstore')}", "ocfs2")
+    see(viewer, f"#hosts {row('ha-host1')}", "GiB free of")
+    see(viewer, f"#storage {row('/srv/vmstore')}", "ocfs2")
     see(viewer, f"#vms {row('web1')}", "192.0.2.11")
     assert texts(viewer, "[data-action], #cluster") == []
     click(viewer, f"{row('db1')} a")

@@ -87,8 +87,7 @@ export function Storage() {
           rows={storage}
           name={(it) => it.name}
           columns={[
-            ["Name", (it) => <b>{it.name}</b>],
-            ["Type", (it) => it.type, "wide"],
+            ["Name", (it) => [<b key="name">{it.name}</b>, <small key="type">{it.type}</small>]],
             ["Space", (it) => <CellView cell={it.space} />],
             ["Hosts", (it) => <CellView cell={it.hosts} />],
           ]}

@@ -82,9 +82,6 @@ export function Card(props: Parent<{ id: string; title: string; tools?: Componen
 export function Busy({ children }: Parent) {
   return (
     <p class="busy" role="status">
-      <svg class="pf-v6-c-spinner pf-m-md" viewBox="0 0 100 100" aria-hidden="true">
-        <circle class="pf-v6-c-spinner__path" cx="50" cy="50" r="45" fill="none" />
-      </svg>
       {children}
     </p>
   );
