@@ -60,7 +60,7 @@ def test_text_stays_text(visit, simulation):
     page = visit("admin")
     see(page, row("web1"), MARKUP)
     click(page, f"{row('web1')} a")
-    see(page, "main > p", MARKUP)
+    see(page, "#vm", MARKUP)
     begin(page, "change", memory=MARKUP)
     click(page, "#test")
     see(page, "#result", "<img src=x>")

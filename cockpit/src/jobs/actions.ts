@@ -121,7 +121,7 @@ export const ACTIONS = {
       { option: "ssh-key", label: "Public SSH key", help: "For an image with cloud-init." },
     ],
   },
-  change: { verb: "set-vm", label: "Change", title: "Change {name}", fields: (_, vm) => hardware(vm) },
+  change: { verb: "set-vm", label: "Change settings", title: "Change {name}", fields: (_, vm) => hardware(vm) },
   clone: {
     verb: "clone-vm",
     label: "Clone",
@@ -131,7 +131,7 @@ export const ACTIONS = {
       { option: "start", label: "Start it", isFlag: true },
     ],
   },
-  delete: { verb: "delete-vm", label: "Delete", title: "Delete {name}", isDangerous: true },
+  delete: { verb: "delete-vm", label: "Delete VM", title: "Delete {name}", isDangerous: true },
   maintenance: { verb: "maintenance", label: "Begin maintenance", title: "Begin the maintenance of {node}" },
   "end-maintenance": {
     verb: "maintenance",

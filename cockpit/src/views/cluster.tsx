@@ -53,6 +53,15 @@ export function Health() {
   );
 }
 
+function Name({ name, detail }: { name: string; detail: string }) {
+  return (
+    <>
+      <b>{name}</b>
+      <small>{detail}</small>
+    </>
+  );
+}
+
 function Maintenance({ host }: { host: Host }) {
   const name = host.in_maintenance ? "end-maintenance" : "maintenance";
   return <ActionButton name={name} target={{ node: host.name }} look="link inline" />;
@@ -65,12 +74,11 @@ export function Hosts() {
         rows={useSession().cluster.hosts}
         name={(host) => host.name}
         columns={[
-          ["Name", (host) => <b>{host.name}</b>],
+          ["Name", ({ name, uptime }) => <Name name={name} detail={uptime.text && `up ${uptime.text}`} />],
           ["State", (host) => <CellView cell={host.state} />],
           ["Memory", (host) => <CellView cell={host.memory} />],
           ["CPUs", (host) => <CellView cell={host.cpus} />, "wide"],
-          ["Uptime", (host) => <CellView cell={host.uptime} />, "wide"],
-          ["VMs", (host) => <span title={host.vms.join(", ")}>{host.vms.length}</span>],
+          ["VMs", (host) => <span title={host.vms.join(", ")}>{host.vms.length}</span>, "wide"],
           ["Actions", (host) => <Maintenance host={host} />, "actions"],
         ]}
       />
@@ -87,7 +95,7 @@ export function Storage() {
           rows={storage}
           name={(it) => it.name}
           columns={[
-            ["Name", (it) => [<b key="name">{it.name}</b>, <small key="type">{it.type}</small>]],
+            ["Name", (it) => <Name name={it.name} detail={it.type} />],
             ["Space", (it) => <CellView cell={it.space} />],
             ["Hosts", (it) => <CellView cell={it.hosts} />],
           ]}

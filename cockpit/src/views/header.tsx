@@ -38,7 +38,7 @@ export function Header({ feed, line }: { feed: Feed; line: Overview }) {
             onValue={(minion) => cockpit.location.go([], { minion })}
           />
         )}
-        <small id="user">
+        <small id="user" class="wide">
           {line.user.name} ({line.user.role})
         </small>
         {time !== undefined && (

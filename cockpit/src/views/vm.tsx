@@ -42,7 +42,7 @@ function Details({ vm }: { vm: Vm }) {
         <Facts
           facts={[
             ...vm.disks.map((disk): [string, string] => [disk.name, size(disk.size)]),
-            ["In all", diskUse(vm)],
+            ["In use", diskUse(vm)],
             ["Last backup", vm.last_backup && ago(vm.last_backup)],
           ]}
         />
@@ -76,8 +76,8 @@ export function VmPage({ name, tab }: { name: string; tab: string }) {
         </h2>
         {vm && <VmState state={vm.state} />}
         {vm && vm.hosts.length > 0 && <span>on {vm.hosts.join(", ")}</span>}
+        <small class="lines">{vm?.description}</small>
       </div>
-      {vm?.description && <p class="lines">{vm.description}</p>}
       {!vm && <Alert level="info" title={`The cluster has no VM ${name}`} />}
       {vm && vm.unknown.length > 0 && (
         <Alert level="warning" title="Some facts are unknown">
