@@ -46,6 +46,10 @@ install -d -m 700 %{buildroot}/etc/salt/kvmha
 # A new container of the server lacks this link, until the package is installed again.
 install -d %{buildroot}/usr/bin
 ln -s ../..%{code}/_bin/kvmha %{buildroot}/usr/bin/kvmha
+# The page for Cockpit. No node fetches it, since Salt has no modules of this kind.
+install -d %{buildroot}%{code}/_page %{buildroot}/usr/share/cockpit
+install -m 644 _page/* %{buildroot}%{code}/_page
+ln -s ../../..%{code}/_page %{buildroot}/usr/share/cockpit/kvmha
 
 %pre -p <lua>
 %{sweep}
@@ -69,3 +73,5 @@ sweep("%{code}", false)
 /srv/formula_metadata/kvmha
 /srv/salt/kvmha
 /usr/bin/kvmha
+%dir /usr/share/cockpit
+/usr/share/cockpit/kvmha

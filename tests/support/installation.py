@@ -34,6 +34,13 @@ def copy_source(source: Path) -> Path:
     return source
 
 
+def with_page(source: Path) -> Path:
+    """Let the copy ``source`` share the checkout's page, which is built only once; return it."""
+    for name in ("cockpit", "_page"):
+        (source / name).symlink_to(ROOT / name)
+    return source
+
+
 def install_clone(clone: Path, folder: Path) -> str:
     """Type the commands for a clone, with ``folder`` as the root; return the master's settings."""
 
@@ -53,16 +60,21 @@ def repository(source: Path) -> str:
     return source.as_uri()
 
 
+def _pip(verb: str, *words: str | Path) -> None:
+    """Run pip without the terminal, on which a build would warn of the missing page."""
+    subprocess.run([*_PIP, verb, *_OFFLINE, *words], check=True, start_new_session=True)
+
+
 def install(what: Path | str, folder: Path) -> Path:
     """Install a wheel or a URL with ``--target`` as salt-pip does; return the target."""
-    subprocess.run([*_PIP, "install", *_OFFLINE, "--target", folder / "site", what], check=True)
+    _pip("install", "--target", folder / "site", what)
     return folder / "site"
 
 
-def install_wheel(folder: Path) -> Path:
-    """Build the wheel and install it; return the target."""
-    source = copy_source(folder / "source")
-    subprocess.run([*_PIP, "wheel", *_OFFLINE, "--wheel-dir", folder, source], check=True)
+def install_wheel(folder: Path, source: Path | None = None) -> Path:
+    """Build the wheel, by default without the page, and install it; return the target."""
+    source = source or copy_source(folder / "source")
+    _pip("wheel", "--wheel-dir", folder, source)
     (wheel,) = folder.glob(re.search(r"salt-pip install dist/(\S+)", block("salt-pip install"))[1])
     return install(wheel, folder)
 

@@ -10,7 +10,7 @@ import pytest
 import kvmha
 from tests.conftest import ROOT
 from tests.salt.managed import OWN
-from tests.support.installation import build_rpm, copy_source, has_examples
+from tests.support.installation import build_rpm, copy_source, has_examples, with_page
 
 CODE = "srv/salt/kvmha/code"
 
@@ -19,7 +19,7 @@ CODE = "srv/salt/kvmha/code"
 def packages(tmp_path_factory):
     """Return the package of this version, and that of a next one which lacks a module."""
     folder = tmp_path_factory.mktemp("rpm")
-    following = copy_source(folder / "source")
+    following = with_page(copy_source(folder / "source"))
     (following / "_modules/o2cb.py").unlink()
     shutil.rmtree(following / "_utils/kvmha/operations/watch")
     library = following / "_utils/kvmha/__init__.py"
@@ -89,6 +89,15 @@ def test_installed_updated_and_removed(packages, server):
     assert files(server) == before
     assert not (server / "srv/salt/kvmha").exists()
     assert all((server / name).read_text() == text for name, text in OWN.items())
+
+
+def test_cockpit_finds_the_page_until_the_package_is_removed(packages, server):
+    rpm(server, "-i", packages[0])
+    link = server / "usr/share/cockpit/kvmha"
+    assert link.resolve() == server / CODE / "_page"
+    subprocess.run(["diff", "-r", ROOT / "_page", link], check=True)
+    rpm(server, "-e", "kvmha-formula")
+    assert not link.is_symlink()
 
 
 def test_new_container_finds_the_files_of_an_older_version(packages, server):
