@@ -12,7 +12,9 @@ LAB_PACKAGES="python3 python3-venv python3-dev python3-pip build-essential flex 
 CONTRACT_PACKAGES="strace openssh-server iptables firewalld iputils-ping dmsetup corosync pacemaker pacemaker-cli-utils resource-agents cluster-glue sbd
  ocfs2-tools gfs2-utils xfsprogs lvm2 open-iscsi multipath-tools xorriso libvirt-clients libvirt-daemon libvirt-daemon-driver-qemu qemu-system-x86
  ipxe ovmf swtpm swtpm-tools qemu-utils libxml2-utils rpm createrepo-c zypper chromium chromium-driver prometheus-node-exporter
- python3-aiosmtpd curl openssl shellcheck zsh"
+ python3-aiosmtpd curl openssl shellcheck zsh sudo"
+# What serves the page.
+COCKPIT_PACKAGES="cockpit-ws cockpit-bridge cockpit-system sudo"
 
 need_root() {
     [ "$(id -u)" = 0 ] || die "this needs root: it makes a network namespace and installs packages" \
@@ -51,10 +53,22 @@ install_packages() {
         case $name in
             corosync | pacemaker | sbd | firewalld | prometheus-node-exporter) systemctl disable "$name" ;;
             openvswitch-switch) systemctl disable openvswitch-switch ;;
+            cockpit-ws) systemctl disable cockpit.socket ;;
             openssh-server) systemctl disable ssh ;;
             ocfs2-tools) systemctl disable o2cb ocfs2 ;;
         esac >/dev/null 2>&1 || true
     done
+}
+
+# need_npm: Debian's packages would replace or conflict with a Node.js from elsewhere.
+need_npm() {
+    command -v npm >/dev/null || need_packages nodejs npm
+}
+
+# need_page: _page, built from the present sources.
+need_page() {
+    need_npm
+    cockpit/build || die "the page for Cockpit could not be built" "mend the errors above, and run cockpit/build"
 }
 
 # need_venv FOLDER REQUIREMENTS: a virtual environment that holds exactly those, made again
