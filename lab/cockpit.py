@@ -35,10 +35,10 @@ USERS = {
 ROLES = "administrator: [admin]\nviewer: [viewer]\noperator:\n  operator: [web1]\n"
 INSTALLED = Path("/usr/local/share/kvmha")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-_SERVER = Path("/usr/lib/cockpit/cockpit-ws")
+SERVER = Path("/usr/lib/cockpit/cockpit-ws")
 _PACKAGES = "cockpit-ws cockpit-bridge cockpit-system sudo"
 # Given a socket, cockpit-ws ends with 0 when it is idle, and expects to be started again.
-_SERVE = f"while sh -c 'LISTEN_PID=$$ LISTEN_FDS=1 exec {_SERVER} --no-tls' 3<&0; do :; done"
+_SERVE = f"while sh -c 'LISTEN_PID=$$ LISTEN_FDS=1 exec {SERVER} --no-tls' 3<&0; do :; done"
 # Not ``-m``: typed by hand, outside of a namespace, that would change this machine.
 _ENTRY = "import sys; from lab.cockpit import _serve; _serve(int(sys.argv[1]), sys.argv[2])"
 _OWN_NAMESPACES = ("--net", "--pid", "--fork", "--kill-child", "--mount-proc")
@@ -102,7 +102,7 @@ def start(
 
     ``inside`` are the words that enter a lab. Without them, Cockpit has no network.
     """
-    if not (_SERVER.exists() and shutil.which("sudo")):
+    if not (SERVER.exists() and shutil.which("sudo")):
         hint = f"./demo --keep --install-only installs {_PACKAGES}, and starts no service"
         raise LabError("Cockpit or sudo is not installed", hint)
     with _listening(port) as listener, files.opened(log, "append") as errors:
