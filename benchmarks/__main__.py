@@ -25,6 +25,7 @@ from benchmarks import (
     lab,
     migration,
     nas,
+    page,
     peers,
     release,
     report,
@@ -49,7 +50,7 @@ def main() -> int:
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
     known |= {"adopt": _adopt, "hundred": _hundred, "release": _release, "migration": _migration}
-    known |= {"failover": _failover, "verbs": _verbs}
+    known |= {"failover": _failover, "verbs": _verbs, "page": _page}
     return known[args.command](args)
 
 
@@ -109,6 +110,13 @@ def _hundred(args: argparse.Namespace) -> int:
 def _verbs(args: argparse.Namespace) -> int:
     results = verbs.Measured(args.vms)
     return _measured(args, results, lambda: verbs.measure(results, args.runs, _say), verbs.text)
+
+
+def _page(args: argparse.Namespace) -> int:
+    results = page.Measured()
+    return _measured(
+        args, results, lambda: page.measure(results, args.sizes, args.runs, _say), page.text
+    )
 
 
 def _backup(args: argparse.Namespace) -> int:
@@ -226,6 +234,9 @@ def _parse_arguments() -> argparse.Namespace:
     snapshot_parser = names.add_parser("snapshot", help="the guest's pauses for a snapshot")
     snapshot_parser.add_argument("--data", type=int, default=1024, help="MiB on the large disk")
     snapshot_parser.add_argument("--runs", type=int, default=3, help="runs for the longest pause")
+    page_parser = names.add_parser("page", help="the page's first picture, beside Cockpit's own")
+    page_parser.add_argument("--sizes", type=_numbers, default=(3, 300), help="numbers of VMs")
+    page_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     daily = names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
     daily.add_argument("--runs", type=int, default=5, help="runs for the median")
     earlier = names.add_parser("release", help="the daily commands, beside an earlier release")
@@ -240,7 +251,10 @@ def _parse_arguments() -> argparse.Namespace:
         many.add_argument("--runs", type=int, default=5, help="runs for the median")
     for command in names.choices.values():
         command.add_argument("--json", type=Path, metavar="FILE", help="write all figures there")
-    args = parser.parse_args()
+    return _checked(parser, parser.parse_args())
+
+
+def _checked(parser: argparse.ArgumentParser, args: argparse.Namespace) -> argparse.Namespace:
     if args.command != "cib":
         return args
     for name, known in ((args.peers, tuple(peers.PACKAGES)), (args.workload, ("peers115",))):

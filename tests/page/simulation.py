@@ -105,6 +105,11 @@ class Simulation:
             held.unlink(missing_ok=True)
             yield lambda: _until(lambda: "" if held.exists() else "no job has begun to act")
 
+    def until_idle(self) -> None:
+        """Wait until no command runs. No page may be open."""
+        with self._without_commands():
+            pass
+
     def forget(self) -> None:
         """Remove the last known state. No page may be open."""
         with self._without_commands():
