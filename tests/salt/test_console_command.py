@@ -19,8 +19,8 @@ def test_it_waits_for_the_vm_until_the_user_leaves(site):
     site.start()
     words = (KVMHA, "console", "-c", str(site.master.root / "etc/salt"))
     env = {"PATH": f"{BIN}:{os.environ['PATH']}"}
-    with Terminal(*words, "web1", env=env, columns=500) as terminal:
-        terminal.until("; waiting, leave with Ctrl-]", timeout=300)
+    with Terminal(*words, "web1", env=env) as terminal:
+        terminal.until_said("; waiting, leave with Ctrl-]")
         terminal.type("\x1d")
         assert terminal.process.wait(60) == 0, terminal.read()
         assert len(terminal.read().splitlines()) == 1, terminal.read()
