@@ -13,7 +13,7 @@ from kvmha.core import files
 from kvmha.core.errors import KvmhaError, Refused
 from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
-from kvmha.operations.vm.console import relay
+from kvmha.operations.vm.console import format_state, relay
 from kvmha.stack.node_calls import NodeContext, lasts
 from kvmha.stack.vms.domain import format as domain
 from kvmha.stack.vms.libvirt import format_openssh, openssh
@@ -38,7 +38,7 @@ def admit(here: NodeContext, vm: str, kind: str, key: str) -> Access | None:
     """Let the public ``key`` open the console of this ``kind``; None if ``vm`` is not here."""
     libvirt, name = Libvirt(here.runner, here.uri), here.vm(vm).name
     try:
-        if libvirt.run("domstate", "--reason", name).startswith(("shut off", "paused (migrating)")):
+        if not format_state.is_settled(libvirt.run("domstate", "--reason", name)):
             return None
         root = domain.parse(libvirt.xml(name))
     except KvmhaError:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import select
 import signal
@@ -109,14 +110,13 @@ def serial(connect: Connect) -> None:
 
 
 def _when_available(connect: Connect, left: list[str]) -> Link:
-    told, seconds = "", _FIRST_PAUSE
+    tell_once, seconds = functools.cache(tell), _FIRST_PAUSE
     while not left:
         try:
             return unless_left(connect, left)
         except Unavailable as error:
-            if not left and error.message != told:
-                tell(f"{error.message}; waiting, leave with Ctrl-]")
-            told = error.message
+            if not left:
+                tell_once(f"{error.message}; waiting, leave with Ctrl-]")
         pause(0 if left else seconds)
         seconds = min(seconds + 0.25, _LONGEST_PAUSE)
     raise KeyboardInterrupt
