@@ -59,10 +59,8 @@ class Bitmaps(Libvirt):
         """
         below = [str(path) for path in disk.xpath(".//backingStore/source/@file")]
         self._define(bitmap, [overlays.target_of(disk)])
-        with (
-            apparmor.writing(self._runner, disk.xpath("string(/domain/uuid)"), below),
-            virtlockd.released(self._name, below),
-        ):
+        apparmor.allow_writes(disk.xpath("string(/domain/uuid)"), below)
+        with virtlockd.released(self._name, below):
             try:
                 self.run("checkpoint-delete", self._name, bitmap)
             except CommandFailed as error:

@@ -1,42 +1,41 @@
-"""Edits a domain's AppArmor profile so that QEMU can write to the backing files of its disks."""
+"""The AppArmor rules that QEMU needs beside those that libvirt writes for each domain."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from pathlib import Path
 
-from kvmha.core import files
-from kvmha.core.runner import Runner
+from kvmha.core import files, marked_block
 
 PROFILES = Path("/etc/apparmor.d/libvirt")
+FOR_ALL_DOMAINS = Path("/etc/apparmor.d/local/abstractions/libvirt-qemu")
+_ENABLED = Path("/sys/module/apparmor/parameters/enabled")
+# libvirt loses a domain's rule for its macvtap device whenever it rewrites the profile, as after a
+# backup, and the guest is cut off. Only root can open these devices; QEMU is handed its own.
+_TAPS = ["/dev/tap[0-9]* rw,"]
 
 
-@contextmanager
-def writing(runner: Runner, uuid: str, paths: Sequence[str]) -> Iterator[None]:
-    """Let the domain write to the backing files ``paths`` during the ``with`` block.
+def lacks_tap_rule() -> bool:
+    """Return True if this host has AppArmor, and no lasting rule for macvtap devices."""
+    is_enabled = (files.read(_ENABLED) or "").strip() == "Y"
+    return is_enabled and marked_block.lines_of(files.read(FOR_ALL_DOMAINS) or "") != _TAPS
+
+
+def add_tap_rule() -> None:
+    """Add that rule. A running domain gets it when libvirt rewrites its profile."""
+    text = marked_block.replace(files.read(FOR_ALL_DOMAINS) or "", _TAPS)
+    files.write(FOR_ALL_DOMAINS, text, mode=0o644)
+
+
+def allow_writes(uuid: str, paths: Sequence[str]) -> None:
+    """Let the domain ``uuid`` get write access to the backing files ``paths``, if it has a profile.
 
     To keep the audit log quiet, libvirt's AppArmor profile has a deny rule for writes to each
     backing file. A deny rule overrides the permission that libvirt adds for a block commit or for
     removing a bitmap. So the deny rules for ``paths`` are removed first.
-
-    During the block, libvirt may rewrite the profile and lose the rules for the domain's macvtap
-    devices. Lost rules are restored afterwards. Does nothing if the domain ``uuid`` has no profile.
     """
     rules = PROFILES / f"libvirt-{uuid}.files"
     denials = {f'deny "{Path(path).resolve()}" w,' for path in paths}
-    before = _lines(rules)
+    before = (files.read(rules) or "").splitlines(keepends=True)
     if (kept := [line for line in before if line.strip() not in denials]) != before:
         files.write(rules, "".join(kept))
-    try:
-        yield
-    finally:
-        after = _lines(rules)
-        taps = [line for line in before if line.strip().startswith('"/dev/tap')]
-        if after and (lost := [line for line in taps if line not in after]):
-            files.write(rules, "".join([*after, *lost]))
-            runner.run(["apparmor_parser", "--replace", "--skip-cache", str(rules.with_suffix(""))])
-
-
-def _lines(path: Path) -> list[str]:
-    return (files.read(path) or "").splitlines(keepends=True)

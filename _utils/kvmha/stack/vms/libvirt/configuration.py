@@ -17,7 +17,7 @@ from kvmha.stack.host import services
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import migration_time
 from kvmha.stack.vms.libvirt import desired as libvirt_desired
-from kvmha.stack.vms.libvirt import desired_shutdown, desired_tcp, format_conf
+from kvmha.stack.vms.libvirt import apparmor, desired_shutdown, desired_tcp, format_conf
 from kvmha.stack.vms.libvirt.client import Libvirt
 
 _SHOWN = "ActiveState,UnitFileState,ExecMainStartTimestampMonotonic"
@@ -53,6 +53,7 @@ def observe_host(runner: Runner, service: str) -> libvirt_desired.Observed:
             drop_in=files.read(desired_tcp.drop_in_path(service)),
             listens=_listens(tcp),
         ),
+        lacks_tap_rule=apparmor.lacks_tap_rule(),
     )
 
 
@@ -86,6 +87,8 @@ def apply_host(
     for address in sorted(addresses):
         if address.startswith("domain:"):
             Libvirt(runner).set_autostart(address.split(":")[1], False)
+    if libvirt_desired.TAP_RULE in addresses:
+        apparmor.add_tap_rule()
     if spec.lockspace is not None and "qemu-lockd.conf:file_lockspace_dir" in addresses:
         _make_mount_point(spec.lockspace.mount)
     written = _write_files(spec, service, observed, minion)

@@ -17,6 +17,7 @@ LOCKD_CONF = "/etc/libvirt/qemu-lockd.conf"
 AUTOSTART = "/etc/libvirt/qemu/autostart"
 RUNNING = "/run/libvirt/qemu"
 VIRTLOCKD = "virtlockd.socket"
+TAP_RULE = "apparmor:libvirt-qemu"
 DROP_INS = (*desired_shutdown.PATHS, *desired_restarts.PATHS)
 
 _Settings = dict[str, str | int | bool]
@@ -40,6 +41,7 @@ class Observed:
     autostart: Sequence[str] = ()
     running: Sequence[str] = ()
     tcp: desired_tcp.Observed = desired_tcp.Observed()
+    lacks_tap_rule: bool = False
 
 
 def settings(spec: ClusterSpec, minion: str) -> _Settings:
@@ -114,6 +116,8 @@ def plan(spec: ClusterSpec, service: str, observed: Observed, minion: str = "") 
             changes.append(Change.between(f"file:{path}", old, new))
     if spec.lockspace is not None and not observed.virtlockd:
         changes.append(Change(Action.RUN, f"service:{VIRTLOCKD}", None, "enable and start"))
+    if observed.lacks_tap_rule:
+        changes.append(Change(Action.CREATE, TAP_RULE, None, "a rule for macvtap devices"))
     ours = {vm.name for vm in spec.vms}
     changes += [
         Change(Action.UPDATE, f"domain:{name}:autostart", "yes", "no")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from kvmha.core.runner import Runner
 from kvmha.stack.vms.libvirt import apparmor
 
 DISKS = """\
@@ -11,22 +10,24 @@ DISKS = """\
   # don't audit writes to readonly files
   deny "/srv/vmstore/web1/disk0.raw" w,
 """
-TAP = '  "/dev/tap5" rwk,\n'
 
 
-class Recording(Runner):
-    def run(self, argv, **_):
-        self.argv = argv
-
-
-def test_only_the_denial_of_the_written_file_goes_and_a_lost_tap_comes_back(tmp_path, monkeypatch):
+def test_only_the_denial_of_the_written_file_goes(tmp_path, monkeypatch):
     monkeypatch.setattr(apparmor, "PROFILES", tmp_path)
-    rules, runner = tmp_path / "libvirt-1.files", Recording()
-    other = DISKS.replace("disk0", "disk1")
-    rules.write_text(DISKS + other + TAP)
-    with apparmor.writing(runner, "1", ["/srv/vmstore/web1/disk0.raw"]):
-        assert rules.read_text() == DISKS.rpartition("  deny")[0] + other + TAP
-        rules.write_text(other)
-    assert rules.read_text() == other + TAP and runner.argv[-1] == f"{tmp_path}/libvirt-1"
-    with apparmor.writing(runner, "2", ["/srv/vmstore/web1/disk0.raw"]):
-        assert list(tmp_path.iterdir()) == [rules]
+    rules, other = tmp_path / "libvirt-1.files", DISKS.replace("disk0", "disk1")
+    rules.write_text(DISKS + other)
+    apparmor.allow_writes("1", ["/srv/vmstore/web1/disk0.raw"])
+    assert rules.read_text() == DISKS.rpartition("  deny")[0] + other
+    apparmor.allow_writes("2", ["/srv/vmstore/web1/disk0.raw"])
+    assert list(tmp_path.iterdir()) == [rules]
+
+
+def test_a_host_with_apparmor_gets_the_rule_for_macvtap_beside_its_own(tmp_path, monkeypatch):
+    monkeypatch.setattr(apparmor, "_ENABLED", enabled := tmp_path / "enabled")
+    monkeypatch.setattr(apparmor, "FOR_ALL_DOMAINS", rules := tmp_path / "libvirt-qemu")
+    assert not apparmor.lacks_tap_rule()
+    enabled.write_text("Y\n")
+    rules.write_text("/srv/isos/* r,\n")
+    assert apparmor.lacks_tap_rule()
+    apparmor.add_tap_rule()
+    assert not apparmor.lacks_tap_rule() and "/srv/isos/* r,\n" in rules.read_text()

@@ -250,9 +250,9 @@ def _commit(
     guest, paths = machine.guest, [layer.path for layer in chain]
     if chain[index].size > chain[index + 1].size:  # the commit enlarges the lower file
         Bitmaps(machine.runner, guest.uri, guest.name).drop_damaged(target)
-    with apparmor.writing(machine.runner, uuid, written_by(paths, index)):
-        guest.commit(target, paths, index, report)
-        return _pivot(machine, target, root) if index == 0 and guest.is_ready(target) else 0.0
+    apparmor.allow_writes(uuid, written_by(paths, index))
+    guest.commit(target, paths, index, report)
+    return _pivot(machine, target, root) if index == 0 and guest.is_ready(target) else 0.0
 
 
 def _pivot(machine: Machine, target: str, root: Element) -> float:
