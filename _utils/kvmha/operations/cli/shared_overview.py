@@ -24,6 +24,7 @@ from kvmha.core.errors import KvmhaError, of_system
 from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import as_typed
+from kvmha.jobs import role_verbs
 from kvmha.jobs.salt_adapter import members
 from kvmha.operations.cli import roles
 
@@ -131,7 +132,7 @@ def _look(command: Sequence[str], lock: int) -> Mapping[str, Any]:
         command,
         ok=None,
         timeout=_TIMEOUT,
-        env={"PATH": environ["PATH"]},
+        env={"PATH": environ["PATH"], role_verbs.VARIABLE: ""},  # the result is for all roles
         descriptors=[lock],
         hint="run kvmha status on the master; if the command is missing: kvmha setup-access",
     )
