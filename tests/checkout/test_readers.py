@@ -47,6 +47,7 @@ def test_yaml_is_loaded_only_within_limits():
         "stack/pillar/pillar_files.py",
         "model/schema/form_yaml.py",
         "jobs/vm_files.py",
+        "jobs/role_file.py",
         "_pillar/kvmha_pillar.py",  # root's own files, read as Salt reads a pillar
         "operations/cluster/first_pillar/desired.py",
     }

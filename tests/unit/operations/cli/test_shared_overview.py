@@ -13,13 +13,14 @@ import pytest
 
 from tests.conftest import ROOT
 
+LOOK = '#!/bin/sh\necho "$*$KVMHA_ROLE_USER" >>looks\ncat answer\n'
 READER = """
 import sys
 from pathlib import Path
 from kvmha.operations.cli import main, shared_overview
 
 shared_overview.FOLDER, shared_overview._REST = Path("cache").absolute(), 3600
-status = main(["overview", "--json-lines", "-c", str(Path.cwd()), *sys.argv[1:]])
+status = main(["overview", "--json-lines", *sys.argv[1:]])
 sys.exit(status or "salt" in sys.modules)
 """
 
@@ -29,7 +30,7 @@ class Master:
         self.folder, self._stack = folder, stack
         (folder / "kvmha").mkdir()
         (folder / "bin").mkdir()
-        (folder / "bin/kvmha").write_text('#!/bin/sh\necho "$*" >>looks\ncat answer\n')
+        (folder / "bin/kvmha").write_text(LOOK)
         (folder / "bin/kvmha").chmod(0o755)
         self.answers({"state": {"cluster": "alpha", "vms": {}}})
 
@@ -43,8 +44,9 @@ class Master:
     def looks(self):
         return (self.folder / "looks").read_text().splitlines()
 
-    def reader(self, *words):
+    def reader(self, *words, user=""):
         env = {"PYTHONPATH": str(ROOT / "_utils"), "PATH": f"{self.folder}/bin:/usr/bin"}
+        env |= {"SALT_CONFIG_DIR": str(self.folder), "KVMHA_ROLE_USER": user}
         argv = [sys.executable, "-c", READER, *words]
         process = subprocess.Popen(
             argv, cwd=self.folder, env=os.environ | env, stdout=subprocess.PIPE
@@ -95,3 +97,12 @@ def test_each_cluster_has_its_own_state(master):
     first(master.reader("--minion=b2"))
     assert [it.split()[-1] for it in master.looks()] == ["--minion=a1", "--minion=b1"]
     assert master.reader("--minion=../x").wait(60) == 1
+
+
+def test_the_look_has_no_role_and_a_reader_ends_with_its_role(master):
+    (roles := master.folder / "kvmha/roles.yaml").write_text("viewer: nobody")
+    reader = master.reader(user="nobody")
+    assert first(reader)["user"]["role"] == "viewer" and "nobody" not in master.looks()[0]
+    roles.unlink()
+    master.has_run_a_job()
+    assert reader.wait(60) == 1

@@ -242,7 +242,7 @@ def _refuse_remote(master: Master, options: Options) -> None:
     )
     if reasons:
         text = f"only local calls may use {', '.join(reasons)}"
-        raise Refused(text, hint="use salt-run on the master")
+        raise Refused(text, hint="run the command as root on the master")
 
 
 def _public_keys(master: Master, given: str) -> str:
