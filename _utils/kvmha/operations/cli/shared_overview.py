@@ -136,9 +136,10 @@ def _look(command: Sequence[str], lock: int) -> Mapping[str, Any]:
         descriptors=[lock],
         hint="run kvmha status on the master; if the command is missing: kvmha setup-access",
     )
-    with suppress(ValueError, LookupError, TypeError):
-        answer = json.loads(done.stdout)
-        if problems := answer.get("problems"):
-            raise KvmhaError("\n".join(problems))
-        return dict(printable.data(answer["state"], as_typed))
+    with suppress(ValueError):
+        match json.loads(done.stdout):
+            case {"state": dict(state)}:
+                return dict(printable.data(state, as_typed))
+            case {"problems": problems}:
+                raise KvmhaError("\n".join(problems))
     raise KvmhaError(printable.short(printable.text(done.output), 2000), hint="kvmha status")
