@@ -20,6 +20,7 @@ from tests.support.terminal import Terminal
 pytestmark = pytest.mark.lab
 # The guest reports each line that it reads from its keyboard or its serial port.
 READERS = """
+mkdir /run/reading || exit
 while read -r line; do echo "keyboard got $line"; done </dev/tty1 >/dev/ttyS0 &
 while read -r line; do echo "port got $line"; done </dev/ttyS0 >/dev/ttyS0
 """
