@@ -28,7 +28,7 @@ from kvmha.stack.pillar import load
 from kvmha.stack.vm_backup.desired import TIMER
 from kvmha.stack.vms.files.format_catalogue import Saved
 from lab import cockpit
-from tests.page import shared_world
+from tests.page import many_vms, shared_world
 from tests.page.furnished_nodes import FurnishedCluster
 from tests.page.shared_world import State
 from tests.page.stand_in import ALIVE, CALLS
@@ -225,7 +225,9 @@ def _deployed(vms: int) -> bytes:
         {"name": f"vm{number:03}", "tags": [f"team{number % 10}"], "disks": disks}
         for number in range(4, vms + 1)
     ]
-    cluster, now = FurnishedCluster.deployed(load(document), _KEY), time.time()
+    first = load(document | {"vms": document["vms"][:3]})
+    cluster, now = FurnishedCluster.deployed(first, _KEY), time.time()
+    many_vms.add_running(cluster, load(document))
     cluster.log.clear()
     cluster.addresses = {"web1": ("192.0.2.11",), "db1": ("192.0.2.12",), "app1": ("192.0.2.13",)}
     cluster.snapshots["web1"] = (Saved("before-update", 1, now - 5 * _HOUR, "Version 4.2", True),)
