@@ -9,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from importlib import import_module
 from statistics import median
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
@@ -19,7 +20,7 @@ from lab import LabError, cockpit
 if TYPE_CHECKING:
     from selenium.webdriver.remote.webdriver import WebDriver
 
-    from tests.page.simulation import Simulation
+Simulation = Any  # of tests.page.simulation, which is not typed
 
 OWN, UNKNOWN = "Cockpit's Overview", "cluster, no last known state"
 # The place of each view, and an element of its first picture.
@@ -57,9 +58,9 @@ class Measured:
 def measure(results: Measured, sizes: Sequence[int], runs: int, say: Callable[[str], None]) -> None:
     """Fill ``results``. The first round fills the browser's cache, and does not count."""
     from tests.page import browser
-    from tests.page.simulation import serving
     from tests.support.chromium import chromium
 
+    serving = import_module("tests.page.simulation").serving
     cockpit.build_page()
     with serving() as simulation, TemporaryDirectory() as profile, chromium(profile) as driver:
         driver.set_window_size(1400, 900)
