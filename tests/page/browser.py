@@ -23,8 +23,8 @@ def enter(driver: WebDriver, login: Login, user: str, place: str = "/kvmha") -> 
     wait, failure = WebDriverWait(driver, 60, poll_frequency=0.02), f"{user} does not get {page}"
     driver.get("about:blank")
     driver.get(f"http://127.0.0.1:{login.port}{place}")
-    if (field := wait.until(expected.any_of(frame, name), failure)) is not True:
-        field.send_keys(user)
+    if wait.until(expected.any_of(frame, name), failure) is not True:
+        driver.find_element(By.ID, "login-user-input").send_keys(user)
         driver.find_element(By.ID, "login-password-input").send_keys(login.password)
         driver.find_element(By.ID, "login-button").click()
         wait.until(frame, failure)
