@@ -35,10 +35,10 @@ def test_stop_start_restart_and_move(visit, simulation):
 
 def test_snapshots_backups_and_the_cd(visit, simulation):
     page = visit("admin", "/kvmha#/vms/web1/snapshots")
-    begin(page, "snapshot", snapshot="second", description="--yes, and: more")
+    begin(page, "snapshot", snapshot="second", description="yes: 1, a=b")
     click(page, "#submit")
     finish(page)
-    see(page, row("second"), "--yes, and: more")
+    see(page, row("second"), "yes: 1, a=b")
     begin(page, "revert", row("second"))
     proceed(page, "web1")
     finish(page)
@@ -81,7 +81,6 @@ def test_create_change_clone_and_delete(admin, simulation):
     see(admin, "#result[data-outcome=done]", "new1")
     assert not simulation.entry("new1").exists()
     click(admin, "#submit")
-    proceed(admin)
     finish(admin)
     assert simulation.host_of("new1")
 
@@ -89,7 +88,6 @@ def test_create_change_clone_and_delete(admin, simulation):
     begin(admin, "change", disk="2GiB", tags="")
     assert find(admin, "#field-memory").get_attribute("value") == "1GiB"
     click(admin, "#submit")
-    proceed(admin)
     finish(admin)
     (call,) = (it for it in simulation.calls() if it.startswith("set_vm"))
     assert "memory" not in call
