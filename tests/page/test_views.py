@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import shutil
+import subprocess
+
 import yaml
 from selenium.webdriver.support.select import Select
 
@@ -35,10 +38,40 @@ def test_an_operator_has_actions_only_for_the_own_vm(operator):
     find(operator, "#tab-console")
 
 
-def test_a_user_without_a_role_is_told_so(stranger):
+def test_a_user_without_a_role_is_told_so_until_there_is_one(stranger, simulation):
     see(stranger, "main", "No access to the cluster")
     see(stranger, "#failure", "stranger")
     assert texts(stranger, "#vms") == []
+    (simulation.home / "kvmha/roles.yaml").write_text("viewer: [stranger]\n")
+    find(stranger, row("web1"))
+
+
+def test_a_hidden_page_runs_no_command(viewer, simulation):
+    def follows() -> bool:
+        argv = [*simulation.server.words(), "pgrep", "-f", "overview --json-line[s]"]
+        return subprocess.run(argv, capture_output=True, check=False).returncode == 0
+
+    find(viewer, row("web1"))
+    assert follows()
+    viewer.execute_script("cockpit.jump('/system/terminal')")
+    until(viewer, lambda: not follows(), "to end its command")
+    viewer.execute_script("parent.history.back()")
+    until(viewer, follows, "to start its command again")
+
+
+def test_with_several_clusters_each_command_names_one(visit, simulation):
+    other = simulation.home / "kvmha/beta"
+    other.mkdir()
+    try:
+        (other / "members.json").write_text('["beta1", "beta2"]')
+        page = visit("viewer", "/kvmha#/vms/web1/snapshots")
+        find(page, row("before-update"))
+        assert texts(page, "#cluster option") == ["alpha", "beta"]
+        assert "snapshots 'name=web1' 'minion=ha-host1'" in simulation.calls()
+        Select(find(page, "#cluster")).select_by_visible_text("beta")
+        until(page, lambda: "overview 'minion=beta1'" in simulation.calls(), "to ask for beta")
+    finally:
+        shutil.rmtree(other)
 
 
 def test_the_style_follows_the_shell_and_a_narrow_window_does_not_scroll_sideways(viewer):
