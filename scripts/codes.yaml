@@ -46,7 +46,7 @@ CONSENT_WITHOUT_CONTENT:
   - "Remove the entry, run `salt-run kvmha.plan`, and copy the [consent](../how-to/overwrite-disks.md) that it prints."
 FAULT_DISK:
   - "A disk fault cannot be injected on this device."
-  - "Check the reason in the message against the requirements of [disk faults](../how-to/faults.md)."
+  - "Check the reason in the message against the requirements of [disk faults](../how-to/drills.md#limits-of-faults)."
 HIDDEN_CHARACTER:
   - "The value contains an invisible character, often from copy and paste."
   - "Type the value again on one line."

@@ -145,7 +145,7 @@ def erased(_spec: ClusterSpec, status: Status) -> Iterator[Problem]:
         orphans = {name for name, states in view.troubles.items() if "orphaned" in states}
         if orphans and orphans == set(view.resources):
             text = "the CIB has no resources and may have been erased: Pacemaker stops all of them"
-            yield Problem("", text, "docs/how-to/backup.md#the-cib-was-erased", "CIB_ERASED")
+            yield Problem("", text, "docs/how-to/config-backup.md#the-cib-was-erased", "CIB_ERASED")
 
 
 def _partitioned(snapshot: Snapshot, partitions: tuple[Partition, ...]) -> Problem:

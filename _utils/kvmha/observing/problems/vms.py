@@ -199,7 +199,7 @@ def unlisted(spec: ClusterSpec, status: Status) -> Iterator[Problem]:
     for vm, hosts in snapshot.places.items() if snapshot.each(Adoption) else ():
         if vm not in listed:
             text = f"{vm} runs {_on(hosts)}, but is not in the pillar"
-            resource, page = snapshot.resource_of(vm), "adopt-vm.md"
+            resource, page = snapshot.resource_of(vm), "existing-vms.md"
             if resource in snapshot.adopted:
                 page = "adopt-cluster.md#adopted-vms"
             elif snapshot.active_on(resource):

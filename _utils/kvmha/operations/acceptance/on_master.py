@@ -53,7 +53,7 @@ def apply(
     """Run or preview the acceptance test; see ``salt-run kvmha.acceptance_test``."""
     cluster = master.cluster(None)[1]
     if is_listed(cluster):
-        hint = "rename that VM, see docs/how-to/rename-vm.md"
+        hint = "rename that VM, see docs/how-to/vms.md#rename-a-vm"
         raise Refused(
             f"a VM in the pillar has or had the name {NAME}, which the test needs", hint=hint
         )

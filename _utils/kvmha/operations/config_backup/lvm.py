@@ -34,7 +34,7 @@ def plan(runner: Runner, group: str, saved: str) -> Plan:
     kept = {path: value for path, value in old.items() if _volume(path) not in lost}
     if kept != current:
         why = "the volume group cannot be read, or has changes that older metadata would destroy"
-        hint = "see docs/how-to/backup.md#lvm-metadata"
+        hint = "see docs/how-to/config-backup.md#lvm-metadata"
         return Plan(notes=(f"lvm/{group} differs, and is not restored: {why}; {hint}",))
     text = "on its former extents; its data is intact unless they were reused or discarded"
     changes = tuple(Change(Action.CREATE, f"lvm:{group}/{name}", None, text) for name in lost)

@@ -40,7 +40,7 @@ def test_allowing_it_for_the_node_alone_is_enough(example, changed):
     plan = Plan(diff.diff(old, new, running=True))
     with pytest.raises(Refused):
         plan.refuse_above("reload")
-    plan.refuse_above(yaml.safe_load(re.search("allow='(.*)'", REMOVE)[1]))
+    plan.refuse_above(yaml.safe_load(re.search("--allow '(.*)'", REMOVE)[1]))
 
 
 @pytest.fixture

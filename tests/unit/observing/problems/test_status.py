@@ -125,11 +125,9 @@ def test_with_a_fast_failover_a_fencing_is_not_credited_to_sbd():
 
 def test_the_manual_shows_what_is_printed():
     manual = (FOLDER.parents[2] / "docs" / "how-to" / "status.md").read_text()
-    parts = (FOLDER / "two_partitions" / "status.txt").read_text().partition("\nlink 0")[0]
-    path = FOLDER.parent / "explain" / "banned_until_a_retry" / "words.txt"
+    problems = (FOLDER / "two_partitions" / "status.txt").read_text().partition("\n\n     ")[0]
     assert (FOLDER / "healthy" / "status.txt").read_text() in manual
-    assert parts in manual
-    assert path.read_text().partition("\n\n")[2] in manual
+    assert problems in manual
 
 
 def test_a_single_link_is_a_note():

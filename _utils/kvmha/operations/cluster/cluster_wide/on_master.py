@@ -150,7 +150,8 @@ def _obstacles(job: Job, todo: Plan) -> Iterator[str]:
             yield f"{disk}: no node could read its slots (hint: salt-run kvmha.status)"
         slots = {name for names in read for name in names}
         if others := ", ".join(sorted(slots - ours)):
-            yield f"{disk} has slots of {others} (hint: docs/how-to/fencing.md#with-sbd-disks)"
+            page = "docs/how-to/fencing.md#change-the-watchdog-timeout"
+            yield f"{disk} has slots of {others} (hint: {page})"
     try:
         job.ask(job.leader(), plan_stop_all, stopped=True)
     except KvmhaError as error:

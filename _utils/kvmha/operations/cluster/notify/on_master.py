@@ -13,7 +13,7 @@ from kvmha.jobs.salt_adapter.master import Master
 from kvmha.observing.facts.aspects import BASIC
 from kvmha.operations.cluster.notify.on_node import send_test
 
-_HELP = "see docs/how-to/notifications.md"
+_HELP = "see docs/how-to/monitoring.md#get-notified-of-failures"
 
 
 def apply(master: Master, *, test: bool = False) -> dict[str, Any]:

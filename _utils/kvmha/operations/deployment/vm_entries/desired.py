@@ -22,7 +22,7 @@ Entry = Mapping[str, Any]
 _IMAGES = "salt://images/"
 _KEY_TYPES = ("ssh-", "ecdsa-", "sk-")
 _HAVE_COMMANDS = {
-    "name": "rename a VM as in docs/how-to/rename-vm.md",
+    "name": "rename a VM as in docs/how-to/vms.md#rename-a-vm",
     "state": "delete a VM with salt-run kvmha.delete_vm",
 }
 

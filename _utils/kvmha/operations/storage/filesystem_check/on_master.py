@@ -132,7 +132,7 @@ def _perform_fsck(job: Job, filesystem: Filesystem, checker: str, change: Change
         *(f"  {line}" for line in outcome.lines),
         f"{step}: {again('repair=True', 'allow=data_loss')}",
         f"To mount it as it is: {again('end=True')}",
-        "If a repair does not help, see docs/how-to/check-filesystem.md",
+        "If a repair does not help, see docs/how-to/filesystems.md#check-and-repair-a-filesystem",
     ]
     raise Refused("\n".join(lines))
 

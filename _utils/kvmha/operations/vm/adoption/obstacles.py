@@ -148,8 +148,8 @@ def _remedy(spec: ClusterSpec, root: Element, part: Part) -> str:
     if kind in ("cdrom", "floppy"):
         return f"virsh change-media {name} {target} --eject --config; add --live if it runs"
     if part.path.startswith("/dev/"):
-        return "map the LUN to all nodes, or see docs/how-to/adopt-vm.md#other-disks"
+        return "map the LUN to all nodes, or see docs/how-to/existing-vms.md#other-disks"
     if target:
-        return "see docs/how-to/adopt-vm.md#other-disks"
+        return "see docs/how-to/existing-vms.md#other-disks"
     mounts = " or ".join(f"{it.mount}/" for it in spec.storage.filesystems)
     return f"shut the VM down, move it to {mounts}, then update the path with virsh edit"

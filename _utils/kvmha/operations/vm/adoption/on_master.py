@@ -104,7 +104,7 @@ def case_of(
         verdict = Refusal(reasons)
     lines = [f"{name} is not adopted:", *(absent or [*verdict.obstacles, verdict.entry])]
     if candidate.here.is_unfinished and candidate.here.state == "paused":
-        lines.append(f"{name} is paused (hint: see docs/how-to/adopt-vm.md#after-a-failure)")
+        lines.append(f"{name} is paused (hint: see docs/how-to/existing-vms.md#after-a-failure)")
     raise Refused("\n  ".join(filter(None, lines)))
 
 

@@ -97,7 +97,7 @@ def unchanged(machine: Machine) -> str:
     if machine.system == WINDOWS:
         return (
             "the disks are copied unchanged, and get bus: sata, from which Windows boots; "
-            "to switch to virtio afterwards, see docs/how-to/import-vm.md#drivers"
+            "to switch to virtio afterwards, see docs/how-to/existing-vms.md#drivers"
         )
     return "the disks are copied unchanged: the guest needs virtio drivers, also in its initrd"
 

@@ -220,7 +220,7 @@ def _refuse_in_use(filesystem: Filesystem, observed: ObservedVolume) -> None:
         raise Refused(
             f"refused: {filesystem.device} is {'; '.join(reasons)}",
             hint="unmount it on every node; if a node has crashed, fsck.ocfs2 clears its slot: "
-            "see docs/how-to/check-filesystem.md",
+            "see docs/how-to/filesystems.md#check-and-repair-a-filesystem",
         )
 
 

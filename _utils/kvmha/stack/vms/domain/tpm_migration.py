@@ -8,7 +8,7 @@ from kvmha.stack.vms.domain import migration_default
 from kvmha.stack.vms.domain.format import Element
 from kvmha.stack.vms.domain.hardware import Offers, recorded
 
-HOW_TO = "docs/how-to/uefi-and-tpm.md#migrate-live"
+HOW_TO = "docs/how-to/domains.md#migrate-a-tpm-live"
 _MIGRATES = "migrates"
 
 

@@ -13,7 +13,7 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.model.vms import Vm
 
 RECORD = ".rename.json"
-HOW_TO = "docs/how-to/rename-vm.md"
+HOW_TO = "docs/how-to/vms.md#rename-a-vm"
 
 
 @immutable

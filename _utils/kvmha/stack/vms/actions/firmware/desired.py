@@ -15,7 +15,7 @@ from kvmha.stack.vms.domain.desired_firmware import STORES, TPMS
 from kvmha.stack.vms.domain.desired_hardware import WINDOWS
 from kvmha.stack.vms.domain.format import Element
 
-HOW_TO = "docs/how-to/uefi-and-tpm.md"
+HOW_TO = "docs/how-to/domains.md#add-uefi-and-a-tpm"
 
 
 @immutable
