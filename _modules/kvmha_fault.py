@@ -1,7 +1,7 @@
 """Inject faults on this node, with a dead-man timer that heals them.
 
 ``spec`` is the document below the pillar key ``kvmha``. Default: the minion's own pillar. See
-docs/how-to/drills.md#limits-of-faults.
+docs/how-to/drills.md#inject-a-single-fault.
 """
 
 from typing import Any

@@ -19,11 +19,12 @@ PAGES = {
     for path in sorted(ROOT.glob(pattern))
 }
 _PROGRAM = re.compile(r"(?:^|(?<=\s))(?:venv-)?(salt(?:-run|-call)?) (.+)")
+_VERB = re.compile(r"(?:\S*/)?kvmha ([a-z][\w-]*)(?= |$)([^|]*)")
 _WITH_VALUE = {"-t", "-c", "-l", "-b", "--out"}  # options of Salt's programs
 
 
 class Command(NamedTuple):
-    """A call of a Salt function. Within a sentence, it may leave out required arguments."""
+    """A call of a Salt function or a verb. Within a sentence, it may leave out required arguments."""
 
     program: str
     function: str
@@ -33,15 +34,29 @@ class Command(NamedTuple):
 
 def commands(markdown: str) -> Iterator[Command]:
     """Yield the Salt commands in shell blocks and in code spans."""
+    for line, is_complete in _lines(markdown):
+        yield from _parsed(line, is_complete=is_complete)
+
+
+def verb_commands(markdown: str) -> Iterator[Command]:
+    """Yield the calls of the command ``kvmha``, with the verb as their function."""
+    for line, is_complete in _lines(markdown):
+        if match := _VERB.match(line):
+            words = shlex.split(match[2], comments=True)
+            yield Command("kvmha", match[1], tuple(words), is_complete)
+
+
+def _lines(markdown: str) -> Iterator[tuple[str, bool]]:
+    """Yield each line of a shell block with True, and each code span with False."""
     for token in MarkdownIt().enable("table").parse(markdown):
         if token.type == "fence" and token.info in ("console", "sh", "shell", "bash"):
             prompt = r"[\w-]*[#$] " if token.info == "console" else ""
             text = re.sub(r"\\\n>?", " ", token.content)
             for line in re.findall(rf"^{prompt}(.+)", text, re.MULTILINE):
-                yield from _parsed(line, is_complete=True)
+                yield line, True
         for span in token.children or ():
             if span.type == "code_inline":
-                yield from _parsed(span.content, is_complete=False)
+                yield span.content, False
 
 
 def cli_examples() -> Iterator[Command]:
