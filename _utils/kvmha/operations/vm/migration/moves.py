@@ -28,7 +28,7 @@ Matrix = dict[str, dict[str, Reasons]]
 
 _MANY = 10  # VMs
 NO_LABEL = "no live migration without a static SELinux label; see docs/how-to/selinux.md"
-_TPM_RESTARTS = f"no live migration with this TPM; see {HOW_TO}#migrate-live"
+_TPM_RESTARTS = f"no live migration with this TPM; see {HOW_TO}#migrate-a-tpm-live"
 _NO_TPM = "(hint: update the hosts, or set migrate: false)"
 
 
@@ -301,5 +301,5 @@ def _tpm_owner(source: Fit, target: Fit) -> Iterator[str]:
     if source.tpm and source.tpm.is_shared and None not in (there, here) and there != here:
         yield (
             f"swtpm has the user id {there} there and {here} here, so it cannot open the TPM "
-            f"(hint: make the ids equal, or set migrate: false; see {HOW_TO}#user-ids)"
+            f"(hint: make the ids equal, or set migrate: false; see {HOW_TO}#migrate-a-tpm-live)"
         )

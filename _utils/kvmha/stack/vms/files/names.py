@@ -37,7 +37,7 @@ def read(folder: str | Path) -> Rename | None:
     path = f"{folder}/{RECORD}"
     if not os.path.lexists(path):  # cheaper than a read, and each plan checks each VM
         return None
-    return records.parse(Rename, files.read(path), path, hint=f"see {HOW_TO}#after-a-failure")
+    return records.parse(Rename, files.read(path), path, hint=f"see {HOW_TO}")
 
 
 def command(vm: str) -> str:
@@ -82,5 +82,5 @@ def require_same(record: Rename, vm: Vm) -> None:
         names = record.former_names if record.new == vm.name else (*record.former_names, record.new)
         raise Refused(
             f"{vm.name} would lose the backups and the cloud-init identity of its first name",
-            hint=f"set {setting(names)} for it; see {HOW_TO}#reuse-the-old-name",
+            hint=f"set {setting(names)} for it; see docs/how-to/vms.md#reuse-the-old-name",
         )

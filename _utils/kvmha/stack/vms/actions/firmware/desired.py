@@ -15,7 +15,7 @@ from kvmha.stack.vms.domain.desired_firmware import STORES, TPMS
 from kvmha.stack.vms.domain.desired_hardware import WINDOWS
 from kvmha.stack.vms.domain.format import Element
 
-HOW_TO = "docs/how-to/domains.md#add-uefi-and-a-tpm"
+HOW_TO = "docs/how-to/domains.md"
 
 
 @immutable
@@ -113,6 +113,7 @@ def plan(spec: ClusterSpec, vm: Vm, state: Wanted, here: Observed) -> Plan:
     if spec.migrates(vm) and len(set(here.swtpm_ids)) > 1:
         notes.append(
             f"{vm.name} can start here, but not migrate to here: its TPM belongs to user id "
-            f"{here.swtpm_ids[0]}, and swtpm runs as {here.swtpm_ids[1]}: see {HOW_TO}#user-ids"
+            f"{here.swtpm_ids[0]}, and swtpm runs as {here.swtpm_ids[1]}: "
+            f"see {HOW_TO}#migrate-a-tpm-live"
         )
     return Plan(tuple(changes), notes=tuple(notes), impact=tuple(impact))
