@@ -24,7 +24,7 @@ _WITH_VALUE = {"-t", "-c", "-l", "-b", "--out"}  # options of Salt's programs
 
 
 class Command(NamedTuple):
-    """A call of a Salt function or a verb. Within a sentence, it may leave out required arguments."""
+    """A call of a Salt function or a verb. In a sentence, it may leave out required arguments."""
 
     program: str
     function: str

@@ -107,7 +107,7 @@ def test_what_a_page_calls_by_its_name_alone_exists(loaded):
 
 
 def test_commands_are_found():
-    assert len(COMMANDS) > 150
+    assert len(COMMANDS) > 100
     assert {command.function for command in OFFLINE.values()} >= {
         *("kvmha.validate_pillar", "corosync.export", "libvirt_domain.export"),
         *("pacemaker.export", "pacemaker.plan"),

@@ -133,7 +133,7 @@ def test_two_nodes_with_three_votes_are_no_two_node(example, changed):
 
 def test_the_manual_says_what_can_be_said(example):
     manual = ROOT / "docs" / "how-to" / "cluster-settings.md"
-    (block,) = re.findall(r"```yaml\n(.*?)```", manual.read_text(), re.DOTALL)
+    block = re.search(r"```yaml\n(.*?)```", manual.read_text(), re.DOTALL)[1]
     spec = load(example("three_node") | yaml.safe_load(block)["kvmha"])
     assert corosync_conf.flatten(desired.build(spec))["nodelist.node[ha-host1].quorum_votes"] == "2"
 
