@@ -288,6 +288,9 @@ def _left_out(path: Path, saved: "Callable[[str], Any]") -> "set[str]":
     """Return the nodes that at least half of all forms leave out, and fewer name.
 
     A single host with a form of its own must not put the others out.
+
+    If half or more of the hosts are given away at once, and their new form has the same cluster
+    name, they cannot be distinguished from the original cluster.
     """
     nodes = _ids(path)
     named = [_cluster(saved(node)) for node in nodes]

@@ -1,4 +1,10 @@
 # -- Whether the other hosts can take over -------------------------------------------------------
+# One host that reads a disk is too little reason to fence the others: paths return minutes apart,
+# and the remaining hosts may lack quorum, other storage or a way to fence. Votes and hosts are read
+# when storage is overdue, because parameters could not show who is down or in standby. If a program
+# does not respond, the host waits. It never withdraws a request to be fenced, because the others
+# may already rely on its reset. With two requests at once, SBD would reset both hosts together, and
+# Pacemaker could fence the second again after its boot.
 
 declare -A needs # by VM on this host: its storage
 staying=()       # by node ID: the other hosts that are not shutting down

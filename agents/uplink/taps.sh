@@ -1,5 +1,6 @@
 # -- The guests' taps ----------------------------------------------------------------------------
 # A bridge that NetworkManager or wicked has rebuilt has its uplink, but not the taps.
+# A tap whose port has settings is only reported: without its VLAN, it would be in another network.
 
 is_attached() { # tap; it is in a bridge, and up
     local value

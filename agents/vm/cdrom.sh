@@ -1,4 +1,5 @@
-# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
+# -- Booting once from the CD --------------------------------------------------------------------
+# libvirt has no boot order for a single boot. No XML changes here, so no failover repeats the boot.
 
 readonly cd_request=$folder/.boot-cd cd_drive=/machine/peripheral/ua-cdrom
 

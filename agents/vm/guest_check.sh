@@ -1,4 +1,8 @@
-# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
+# -- The guest's checks, and the reasons to ignore their failure ---------------------------------
+# A guest that installs updates and reboots fails its checks for minutes, and cutting its power then
+# does more harm than a hang. Signs of a reboot are many writes, a reset, and a closed port of the
+# guest agent, which a hung guest leaves open. A start never fails for a check, because the next
+# host would fail too.
 
 readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET

@@ -1,4 +1,7 @@
-# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
+# -- Guests that an I/O error, a panic or KVM has halted -----------------------------------------
+# Pacemaker would take them all for running. libvirt's file in /run has state and reason. New VMs
+# have `on_crash: preserve`, because a destroyed transient domain leaves no reason. A guest that an
+# I/O error has paused is resumed even after `virsh suspend`: libvirt keeps only the first reason.
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
 

@@ -1,5 +1,6 @@
 # -- monitor -------------------------------------------------------------------------------------
-# While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
+# While QEMU lives, only a definite answer fails it. A healthy VM costs no program, since a host
+# may have fifty. The stock agent runs some twenty for a monitor, and waits for libvirt twice.
 
 # Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
 # domain, so that answer must last.

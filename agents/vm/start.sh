@@ -1,4 +1,5 @@
 # -- start ---------------------------------------------------------------------------------------
+# An ordinary start does without the stock agent, whose older versions reload systemd twice for it.
 
 # Completes `forward` in stack/vms/actions/leases/lockspace.py, if its host has died between two renames.
 complete_lockspace_move() {

@@ -1,7 +1,11 @@
-"""No decision depends on our own texts: docs/adr/0031-texts-are-for-people.md.
+"""No decision depends on our own texts.
 
 Two things are wrong: to compare with a phrase that kvmha writes itself, and to search what is a
 text by its name, such as a hint. Phrases of other programs are not ours.
+
+Rewording a message would silently change such a decision. Decide by the code of a ``Problem``, a
+field or an exception's type instead. The exception is the line of a change, which
+``Change.from_text`` reads back.
 """
 
 from __future__ import annotations
@@ -24,7 +28,7 @@ VALUES = {
     " and ",  # between the hosts of a sample in the records of drills
     " on ",  # between kind and node in the lock of a VM, which is a stored format
     "The corosync key is installed",  # the ID of a state
-    "Changes nothing",  # in a function's help, where it switches the guard on: ADR 97
+    "Changes nothing",  # in a function's help, where it switches the guard on: ADR 21
     "error: ",  # virsh's
     ' id="',  # XML, in the CIB of a backup
     "none: ",  # in the documentation of keys, before what an empty list means

@@ -1,4 +1,10 @@
-"""Watches a lab's power, QEMU processes and serial logs, without kvmha, Pacemaker or libvirtd."""
+"""Watches a lab's power, QEMU processes and serial logs, without kvmha, Pacemaker or libvirtd.
+
+Their answers are what is under test. The watch looks every three seconds, so a second QEMU that
+lives for less is noticed only by the guest, which reads back each write. A write from the last
+seconds before a power loss may go unchecked. A guest that prints no counts is checked only for
+running twice.
+"""
 
 from __future__ import annotations
 

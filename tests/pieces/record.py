@@ -1,6 +1,9 @@
 """The record of passes: for each piece its entries, each with version and commit of its pass.
 
 An entry is a long test, or a whole file of other tests, of which there are thousands.
+
+A pass counts on whichever commit. All lab tests together take more than a working day, so a record
+that each change discards would never be complete.
 """
 
 from __future__ import annotations

@@ -1,7 +1,4 @@
-"""Names of VMs: their Pacemaker resources, and several names in one argument.
-
-See ADR 98 for the lists, the selectors, and their confirmation.
-"""
+"""Names of VMs: their Pacemaker resources, and several names in one argument."""
 
 from __future__ import annotations
 
@@ -41,7 +38,10 @@ def is_selector(word: str) -> bool:
 
 
 def confirms(confirm: str, names: str) -> bool:
-    """Return True if ``confirm`` is exactly these ``names`` in any order, or their short form."""
+    """Return True if ``confirm`` is exactly these ``names`` in any order, or their short form.
+
+    A selector never confirms, because it could match other VMs than the user has seen.
+    """
     return {*names_in(confirm)} == {*names_in(names)} or confirm == confirmation(names)
 
 

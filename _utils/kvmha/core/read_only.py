@@ -1,7 +1,11 @@
-"""The guard of every Salt function whose help says "Changes nothing". See ADR 97.
+"""The guard of every Salt function whose help says "Changes nothing". See ADR 21.
 
 During such a call, ``kvmha.core.files`` writes only scratch files, and the master asks its nodes
 only to look. ``Upkeep`` lists the exceptions.
+
+The guard catches mistakes, and is no sandbox. It does not check programs, because a wrong list of
+harmless arguments would break the status of a real cluster. Threads inherit it only through
+``at_once``.
 """
 
 from __future__ import annotations

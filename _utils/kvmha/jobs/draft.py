@@ -1,4 +1,11 @@
-"""Decides which document a command uses if the pillar has an error. See ADR 112."""
+"""Decides which document a command uses if the pillar has an error.
+
+An unfinished edit must not disable the status, or the start of a VM, so such commands get the last
+deployed document. It travels encrypted, because Salt keeps a job's arguments. The master's list of
+nodes selects the cluster: the editor of the faulty pillar could name another. After a failed
+deployment or a highstate, the cluster can be ahead of the record, so the warning gives the record's
+time.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Which VMs were sick before a job began. A record keeps that for the run that continues it."""
+"""Which VMs were sick before a job began. A record keeps that for the run that continues it.
+
+The cluster does not show who broke a VM, so the master writes the record before the first change. A
+VM that fails by itself during a job therefore stops that job too.
+"""
 
 from __future__ import annotations
 

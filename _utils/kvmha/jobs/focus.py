@@ -1,4 +1,7 @@
-"""The first look of a command for a few VMs, which also answers its next questions. See ADR 77."""
+"""The first look of a command for a few VMs, which also answers its next questions.
+
+Such a command waits only for the nodes that it needs, and so may not notice a highstate on another.
+"""
 
 from __future__ import annotations
 

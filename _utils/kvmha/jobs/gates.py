@@ -1,4 +1,9 @@
-"""A gate as a state of the orchestration."""
+"""A gate as a state of the orchestration.
+
+It is a state of our own, because ``salt.function`` and ``salt.runner`` ignore ``test=True``, and
+count a runner that returns a failure as successful. It runs on the master, because most checks
+depend on all nodes together, such as whether a VM runs exactly once.
+"""
 
 from __future__ import annotations
 

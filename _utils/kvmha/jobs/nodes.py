@@ -1,4 +1,4 @@
-"""Remote calls from the master to the nodes. See ADR 51, and ADR 77 for the timeouts."""
+"""Remote calls from the master to the nodes. See ADR 51."""
 
 from __future__ import annotations
 

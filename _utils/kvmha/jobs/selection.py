@@ -1,4 +1,8 @@
-"""Selecting the VMs of a command by pattern, tag, tier or host. See ADR 98."""
+"""Selecting the VMs of a command by pattern, tag, tier or host.
+
+Selectors are part of ``name``. Salt's grants restrict only the arguments that they list, so a new
+argument such as ``tag=`` would widen every grant that restricts ``name``.
+"""
 
 from __future__ import annotations
 

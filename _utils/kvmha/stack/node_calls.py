@@ -160,7 +160,7 @@ def acts(function: F) -> F:
 
 
 def lasts(function: F) -> F:
-    """Mark ``function`` as a long-running task that the master can start on a node. See ADR 72.
+    """Mark ``function`` as a long-running task that the master can start on a node.
 
     As with ``acts``, the master must pass the cluster's name. Unlike an ``acts`` call, a task locks
     the VM that it works on, and other kvmha commands do not wait for the task to finish.

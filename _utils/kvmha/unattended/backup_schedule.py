@@ -1,6 +1,6 @@
 """One run of the backups' timer on this node, which needs neither Salt nor a master.
 
-Each backup and proof has a process of its own, so a long one holds up nothing else. See ADR 75.
+Each backup and proof has a process of its own, so a long one holds up nothing else.
 """
 
 from __future__ import annotations

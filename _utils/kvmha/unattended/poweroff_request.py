@@ -1,4 +1,8 @@
-"""How the request to power off reaches all hosts. Nothing of it survives a boot. See ADR 70."""
+"""How the request to power off reaches all hosts. Nothing of it survives a boot.
+
+The hosts' clocks must agree when the request arrives. A host that joins during the shutdown stays
+on, and may start VMs until it loses quorum.
+"""
 
 from __future__ import annotations
 

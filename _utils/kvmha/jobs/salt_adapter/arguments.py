@@ -43,7 +43,10 @@ def open_to_any(signature: inspect.Signature) -> inspect.Signature:
 def without_salts(
     signature: inspect.Signature, kwargs: Mapping[str, Any], *, is_local: bool
 ) -> dict[str, Any]:
-    """Return ``kwargs`` without the keywords that Salt adds, such as ``__pub_user``."""
+    """Return ``kwargs`` without the keywords that Salt adds, such as ``__pub_user``.
+
+    A remote caller can set these too, so they do not prove who called.
+    """
     added = set() if is_local else {*_OF_SALT_API} - signature.parameters.keys()
     return {key: it for key, it in kwargs.items() if not key.startswith("__") and key not in added}
 

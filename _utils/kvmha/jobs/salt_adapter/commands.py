@@ -1,4 +1,4 @@
-"""The one place where the master records its changing commands. See ADR 101."""
+"""The one place where the master records its changing commands."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Notice a VM's name where a runner function expects something else. See ADR 98.
+"""Notice a VM's name where a runner function expects something else.
 
 Only the pillar shows that a word is a VM, and compiling it is slow. So a call waits here until
 its function has loaded the pillar anyway, and passes that to ``check``.

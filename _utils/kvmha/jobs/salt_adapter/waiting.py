@@ -1,4 +1,9 @@
-"""The one rule by which the master waits for minions. See ADR 77."""
+"""The one rule by which the master waits for minions.
+
+A short timeout would take a busy host for a dead one, and a long one would make every command wait
+for a dead host. So the master asks a minion whether it still works on the job. After each answer,
+the caller specifies whom it still needs.
+"""
 
 from __future__ import annotations
 

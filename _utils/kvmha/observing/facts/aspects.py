@@ -1,6 +1,13 @@
-"""The aspects of a node: facts that are asked for together, and that fail together. See ADR 76.
+"""The aspects of a node: facts that are asked for together, and that fail together.
 
 A service that does not run is a fact. Only a reader that fails or is late gives ``Unknown``.
+
+Reading everything is slow and hangs with the storage, so a command asks only for the aspects that
+it needs. An empty default could not distinguish "none" from "could not ask". No field within an
+aspect is unknown, so keep aspects small.
+
+A new aspect needs a class and a row here, a field of ``ObservedNode``, and a reader. Its field
+names must be unique among all aspects.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Whether the hosts' memory suffices for the virtual machines, a host being lost included.
 
-These are estimates from memory alone. ``pacemaker.capacity`` asks the scheduler, which heeds
-everything else too. ``memory`` has the bytes of each host by node name, without huge pages.
+These are estimates from memory alone, because a simulation for each host would slow down every
+status. ``pacemaker.capacity`` asks the scheduler, which heeds everything else too. ``memory`` has
+the bytes of each host by node name, without huge pages.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 All who judge a cluster do it here: the status, a deployment's gates, drills. Each runs the
 checks that matter to it. ``docs/reference/status-codes.md`` says what each code means.
+
+With separate rules, these three would disagree about one cluster, and each would miss faults that
+another finds. An operator's override, such as a standby or a stopped VM, is always a note.
 """
 
 from __future__ import annotations

@@ -1,6 +1,9 @@
-"""A job stops for a sick VM only if it has made the VM sick, or would make it worse. See ADR 63.
+"""A job stops for a sick VM only if it has made the VM sick, or would make it worse.
 
 The address of a tier is treated like a VM: it may be down because its VM is.
+
+In a large cluster, some VM often has a problem, and that must not prevent the update of a host. But
+a job that has broken one VM must stop before it breaks the next.
 """
 
 from __future__ import annotations

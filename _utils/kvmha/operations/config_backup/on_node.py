@@ -1,4 +1,4 @@
-"""A node's functions for configuration backups. The data is encrypted in transit: see ADR 36."""
+"""A node's functions for configuration backups. The data is encrypted in transit: see ADR 29."""
 
 from __future__ import annotations
 

@@ -357,7 +357,7 @@ def with_present(spec: ClusterSpec, saved: str, current: Any) -> str:
     """Return the ``saved`` CIB configuration with its SBD resources set to the disks in use.
 
     While the disks are being replaced, these are the interim disks in the ``current`` CIB: the
-    "bridge" of ADR 93.
+    "bridge" of ``desired_disk_change``.
     """
     former, bridge = xml_text.parse(saved, "cib"), setup.bridge_in(current)
     present = {it.get("id"): setup.named_by(it) for it in setup.resources_in(current)}

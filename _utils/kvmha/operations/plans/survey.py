@@ -1,6 +1,8 @@
 """Defines the types for the facts and plans that the nodes report before a deployment.
 
-See docs/adr/0049-typed-answers.md.
+An answer may be incomplete, or come from older code. It is parsed once, so that an invalid one is a
+problem of its node, and not an error in whichever function reads it. Give a field a default only if
+a node may omit it, or if its absence permits nothing dangerous.
 """
 
 from __future__ import annotations

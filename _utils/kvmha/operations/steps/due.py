@@ -1,4 +1,9 @@
-"""Select from a deployment's plan which steps have to run, and on which nodes."""
+"""Select from a deployment's plan which steps have to run, and on which nodes.
+
+A state run costs a node at least two pings even if it changes nothing, because Salt compiles the
+pillar, loads its modules and renders the SLS. After a change of VMs alone, the last plan omits all
+other steps; drift that arises there meanwhile shows in the next plan.
+"""
 
 from __future__ import annotations
 

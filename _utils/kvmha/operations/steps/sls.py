@@ -113,6 +113,10 @@ def _highstate(spec: ClusterSpec, node: Node, rows: Sequence[NodeSls]) -> High:
     """Return the states of a highstate, which include the SLS files in ``rows``.
 
     Where the orchestration would run a health check, these states wait on the node instead.
+
+    The nodes of a new cluster wait for each other: sbd does not start without the header that the
+    first node writes, and a node that has never joined would be fenced. Once the cluster has
+    resources, no node waits, and nodes may be down.
     """
     known = {step.id: _requisite(step.state, step.id) for row in rows for step in node.steps(row)}
     known |= {row.name: {"sls": row.sls} for row in rows}

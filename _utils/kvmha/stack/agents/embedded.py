@@ -10,6 +10,8 @@ SOURCES["Filesystem"] = r"""#!/bin/bash
 #  * No failure on one host stops the filesystem on the others.
 #  * OCFS2 gets the options without which it loses flushed writes. The resource's own ones win.
 #  * A stop succeeds only when the filesystem is no longer mounted.
+# From resource-agents 4.15, the stock monitor reports a configuration error if a map is renamed or
+# the disk vanishes. Pacemaker would then stop the filesystem and its VMs on all hosts.
 # Installed by kvmha, which overwrites changes.
 source prelude.sh
 
@@ -454,6 +456,8 @@ SOURCES["StorageWatch"] = r"""#!/bin/bash
 # report counts: a host in maintenance runs no monitors, and its last report proves nothing.
 #
 # Nothing here touches a cluster filesystem: one host that hangs can block that on all hosts.
+# Read errors add up across good reads. Reads that only wait do not, because they cannot be
+# distinguished from a slow disk, for which no host is fenced.
 #
 # Phases in the journal: stalled, flapping, waiting, lost, fencing, damaged; blind while the agent
 # cannot check or compare; watching when one of these is over.
@@ -1278,6 +1282,11 @@ SOURCES["controld"] = r"""#!/bin/bash
 #  1. expelling: it ends corosync on the others, so that none of them carries out a fencing.
 #  2. fencing: it fences them although it has no quorum now. It keeps the record of that, so neither
 #     Pacemaker nor DLM fences them again when they return.
+# dlm_controld chooses the same survivor, so any other choice, such as the host with most VMs, would
+# lose both. Only hosts that have merged are fenced, and those need a reset in any case. The
+# survivor does not lower the expected votes: all VMs would crowd onto it, and a second outage would
+# leave two partitions with quorum. If it dies between the two steps, somebody must reset the
+# others. Nothing happens while the monitor is off, as in maintenance mode.
 # Installed by kvmha, which overwrites changes.
 # shellcheck disable=SC2317,SC2329 # `detach` calls functions by their names
 source prelude.sh
@@ -2427,6 +2436,12 @@ reaches_sbd() { # Pacemaker's unit has SBD's settings in its environment
 """
 
 SOURCES["storage/takeover.sh"] = r"""# -- Whether the other hosts can take over -------------------------------------------------------
+# One host that reads a disk is too little reason to fence the others: paths return minutes apart,
+# and the remaining hosts may lack quorum, other storage or a way to fence. Votes and hosts are read
+# when storage is overdue, because parameters could not show who is down or in standby. If a program
+# does not respond, the host waits. It never withdraws a request to be fenced, because the others
+# may already rely on its reset. With two requests at once, SBD would reset both hosts together, and
+# Pacemaker could fence the second again after its boot.
 
 declare -A needs # by VM on this host: its storage
 staying=()       # by node ID: the other hosts that are not shutting down
@@ -2762,6 +2777,7 @@ report_faults() { # a link that flaps is one fault, and one that is away for a m
 
 SOURCES["uplink/taps.sh"] = r"""# -- The guests' taps ----------------------------------------------------------------------------
 # A bridge that NetworkManager or wicked has rebuilt has its uplink, but not the taps.
+# A tap whose port has settings is only reported: without its VLAN, it would be in another network.
 
 is_attached() { # tap; it is in a bridge, and up
     local value
@@ -2831,7 +2847,8 @@ examine_taps() {
 }
 """
 
-SOURCES["vm/cdrom.sh"] = r"""# -- Booting once from the CD (ADR 102) ----------------------------------------------------------
+SOURCES["vm/cdrom.sh"] = r"""# -- Booting once from the CD --------------------------------------------------------------------
+# libvirt has no boot order for a single boot. No XML changes here, so no failover repeats the boot.
 
 readonly cd_request=$folder/.boot-cd cd_drive=/machine/peripheral/ua-cdrom
 
@@ -3171,7 +3188,11 @@ prepare_state() {
 }
 """
 
-SOURCES["vm/guest_check.sh"] = r"""# -- The guest's checks, and the reasons to ignore their failure (ADR 85) ------------------------
+SOURCES["vm/guest_check.sh"] = r"""# -- The guest's checks, and the reasons to ignore their failure ---------------------------------
+# A guest that installs updates and reboots fails its checks for minutes, and cutting its power then
+# does more harm than a hang. Signs of a reboot are many writes, a reset, and a closed port of the
+# guest agent, which a hung guest leaves open. A start never fails for a check, because the next
+# host would fail too.
 
 readonly reboot_timeout=${OCF_RESKEY_reboot_timeout:-1800}
 # A guest is busy, as with updates or a crash dump, while it writes BUSY_BYTES in each QUIET
@@ -3393,7 +3414,10 @@ forget_guest() {
 }
 """
 
-SOURCES["vm/halted.sh"] = r"""# -- Guests that an I/O error, a panic or KVM has halted (ADR 67) --------------------------------
+SOURCES["vm/halted.sh"] = r"""# -- Guests that an I/O error, a panic or KVM has halted -----------------------------------------
+# Pacemaker would take them all for running. libvirt's file in /run has state and reason. New VMs
+# have `on_crash: preserve`, because a destroyed transient domain leaves no reason. A guest that an
+# I/O error has paused is resumed even after `virsh suspend`: libvirt keeps only the first reason.
 
 readonly RETRY=30 # seconds between attempts to resume, where monitors are rare
 
@@ -3850,7 +3874,8 @@ migrate_from() {
 """
 
 SOURCES["vm/monitor.sh"] = r"""# -- monitor -------------------------------------------------------------------------------------
-# While QEMU lives, only a definite answer fails it. A healthy VM costs no program (ADR 81).
+# While QEMU lives, only a definite answer fails it. A healthy VM costs no program, since a host
+# may have fifty. The stock agent runs some twenty for a monitor, and waits for libvirt twice.
 
 # Prints yes, no or unknown. A restart of libvirt cuts its connections, and virsh then denies the
 # domain, so that answer must last.
@@ -4444,6 +4469,7 @@ follow_route() { # sets `reason` if it fails
 """
 
 SOURCES["vm/start.sh"] = r"""# -- start ---------------------------------------------------------------------------------------
+# An ordinary start does without the stock agent, whose older versions reload systemd twice for it.
 
 # Completes `forward` in stack/vms/actions/leases/lockspace.py, if its host has died between two renames.
 complete_lockspace_move() {

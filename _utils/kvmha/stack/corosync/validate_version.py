@@ -4,6 +4,10 @@ corosync 2 (SLES 15, Leap 15) has no knet. It sends by UDP on two links at most,
 IPv4 or both of IPv6, and encrypts that.
 corosync 3 encrypts, and uses several links, with knet only.
 Source: corosync.conf(5) and totemconfig.c of 2.4 and 3.1.
+
+No transport suits both, and corosync 2 silently takes ``knet`` for multicast. So the default is
+``auto``, and the host's version decides. A pillar key for the platform would allow an earlier
+check, but could be wrong.
 """
 
 from __future__ import annotations

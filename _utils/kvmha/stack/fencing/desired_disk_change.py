@@ -1,4 +1,11 @@
-"""The way from one set of SBD disks to another: docs/adr/0093-fencing-during-a-change.md."""
+"""The way from one set of SBD disks to another.
+
+sbd reads its list of disks only at startup, and a message counts as delivered whether or not the
+target reads those disks. So the SBD resource first writes to a "bridge": disks that reach each node
+with its old and with its new settings. For one disk that replaces another, the bridge is both. The
+nodes then restart in turn. The cluster property ``kvmha-sbd-bridge`` records the bridge, so the
+master needs no record. Without a bridge, the cluster stops.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Trying a fence device before the cluster relies on it. Nothing is fenced."""
+"""Trying a fence device before the cluster relies on it. Nothing is fenced.
+
+The agent's monitor action proves the login, but not the right to cut the power.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 """The launcher, which runs modules of this library on a node without Salt.
 
-See docs/adr/0071-a-runtime-outside-salt.md.
+Salt's cache can be cleared, and an update can replace its Python. So a deployment writes the
+library as one zip file, and any change of the code is a change in the plan. Python and lxml are not
+copied, because a copy would get no security updates.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Finds each VM's current filesystem from its resource's ``config`` parameter. See ADR 82.
+"""Finds each VM's current filesystem from its resource's ``config`` parameter.
 
 This reads the node's own copy of the CIB, which needs neither a program nor a running Pacemaker.
 """

@@ -1,4 +1,8 @@
-"""Mounting the tmpfs on /run/kvmha while the agents use that folder. See ADR 89."""
+"""Mounting the tmpfs on /run/kvmha while the agents use that folder.
+
+Any program can fill /run. A full tmpfs still creates files but refuses their content, so an agent
+would forget how long a fault has lasted.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Reports the requirements and migration blockers of the domains that run on this host.
 
 Sources: qemuMigrationSrcIsAllowed and qemuMigrationSrcIsSafe in libvirt's qemu_migration.c.
+
+QEMU is asked only about devices whose support depends on its version, because the question taints
+the domain.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 Each process reads the document from its own pillar. The master does not send it to the nodes,
 because job arguments are kept in the job cache, on the event bus and in logs. The master sends only
 a digest, with which a node checks that its pillar is the same. If the pillar has an error, the
-master sends the last deployed document, encrypted: see ADR 112.
+master sends the last deployed document, encrypted: see ``kvmha.jobs.draft``.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Salt's dialect of YAML, for machines without Salt. A contract test compares the two."""
+"""Salt's dialect of YAML, for machines without Salt. A contract test compares the two.
+
+People check their first pillar before they have a master. Jinja is left to the master, because its
+result depends on grains and modules.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Calculates the time limits for migrating VMs, stopping them, and evacuating a host."""
+"""Calculates the time limits for migrating VMs, stopping them, and evacuating a host.
+
+Without a ``migration-limit``, all migrations of a host would share one link, and time out together.
+So kvmha sets one, and a migration's timeout counts that limit, not the number of VMs.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""VMs that have only one host, in the CIB. See ADR 104."""
+"""VMs that have only one host, in the CIB.
+
+A standby may stop a VM that has this rule. Pacemaker stops and starts it, not the job, so a killed
+job leaves nothing to undo.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Each host measures its memory, and records its capacity in the CIB."""
+"""Each host measures its memory, and records its capacity in the CIB.
+
+Without capacities, a failover can overload a host until its VMs die. But Pacemaker gives no VM to a
+node without one, and in a highstate no node knows another's memory. These records also distinguish
+a new cluster from an existing one, so the master needs no file for that.
+"""
 
 from __future__ import annotations
 

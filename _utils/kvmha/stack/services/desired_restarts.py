@@ -2,6 +2,9 @@
 
 What is outstanding is judged from what the services run with. So a run that was killed is continued
 by the next one, and a restart by hand counts as well.
+
+Settings that must match on all nodes are not changed node by node, because a restarted node could
+not rejoin. A value that a reload has put into corosync's map without activating it is not detected.
 """
 
 from __future__ import annotations

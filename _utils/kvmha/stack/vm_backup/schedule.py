@@ -1,4 +1,4 @@
-"""When backups and proofs (boot tests) are due or overdue, and which backups are kept. See ADR 75.
+"""When backups and proofs (boot tests) are due or overdue, and which backups are kept.
 
 Time is divided into intervals that begin at ``vm_backups.hour``, and each gets one run. So a late
 run does not delay the next one, and a missed one is made up for at once. The intervals of full

@@ -1,7 +1,10 @@
-"""The cluster's ``at_once`` slots for backups and for proofs, and the queue for them. See ADR 75.
+"""The cluster's ``at_once`` slots for backups and for proofs, and the queue for them.
 
 A slot is a lock file. Whoever waits for one writes a ticket with its rank, and the lowest rank is
 next. Tickets only give the order, so one that is lost or damaged does no harm.
+
+Proofs have slots of their own: if a backup cancelled them, one hourly VM would prevent all long
+proofs. Without a shared filesystem, ``at_once`` applies to each node.
 """
 
 from __future__ import annotations

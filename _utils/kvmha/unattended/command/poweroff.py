@@ -1,4 +1,10 @@
-"""Starts a power-off for ``kvmha poweroff``, and runs each host's shutdown steps. See ADR 70."""
+"""Starts a power-off for ``kvmha poweroff``, and runs each host's shutdown steps.
+
+Hosts that shut down one by one would push their VMs onto the rest, and the last could not unmount
+without quorum. ``kvmha.stop`` needs the master, and its masks would keep the cluster down when
+power returns. So no host leads, and each keeps corosync, and with it its vote, until no member runs
+Pacemaker. The writes to the cluster bypass ``transition``, whose waits could outlast a battery.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Reports ongoing problems with VM backups to the watcher, such as failed or overdue backups.
 
 A separate thread reads each VM's backup history from shared storage.
+
+The watcher thus also notices a timer that never runs. All VMs are one problem, because they fail
+and recover hours apart.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The lasting problems of filesystems that run full, and of the VMs that this halts. See ADR 67."""
+"""The lasting problems of filesystems that run full, and of the VMs that this halts."""
 
 from __future__ import annotations
 

@@ -65,7 +65,11 @@ SOURCES: tuple[Source, ...] = (
 
 
 class Observer:
-    """A cache of Pacemaker's status, refreshed when its log shows a possible change. See ADR 81."""
+    """A cache of Pacemaker's status, refreshed when its log shows a possible change.
+
+    That log has every change of the CIB, of attributes and of fencing. Asking for the CIB's version
+    instead would cost most of a ``crm_mon``.
+    """
 
     def __init__(self, runner: Runner, root: Path) -> None:
         self._runner, self._log = runner, files.below(root, pacemaker.LOG)

@@ -1,4 +1,4 @@
-"""The master's steps around a change of fencing: docs/adr/0093-fencing-during-a-change.md."""
+"""The master's steps around a change of fencing."""
 
 from __future__ import annotations
 

@@ -84,7 +84,8 @@ def require_watchers(here: NodeContext) -> None:
 def set_bridge(here: NodeContext, disks: Sequence[str]) -> None:
     """Make the SBD fencing resource use ``disks`` while the SBD disks are being replaced.
 
-    These interim disks are the "bridge" of ADR 93. Empty ``disks`` restore those of the pillar.
+    These interim disks are the "bridge" of ``desired_disk_change``. Empty ``disks`` restore those
+    of the pillar.
     """
     _refuse_unknown(here, disks)
     change = partial(edit_bridge, here.cluster, disks)

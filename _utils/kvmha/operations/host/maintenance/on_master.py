@@ -1,6 +1,9 @@
 """Taking one host out of service and bringing it back.
 
 Each step is planned from the cluster's state, so the same command continues an interrupted run.
+
+That state is where the usual tools show it: a node attribute gives the reason for the standby. The
+cluster services are masked, because highstates, package scripts and reboots would start them.
 """
 
 from __future__ import annotations

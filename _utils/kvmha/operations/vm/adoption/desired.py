@@ -1,6 +1,6 @@
 """The adoption of a libvirt domain: its entry for the pillar, and the steps that are left.
 
-Each step is known by its result, so that an interrupted run is continued. See ADR 90.
+Each step is known by its result, so that an interrupted run is continued.
 """
 
 from __future__ import annotations

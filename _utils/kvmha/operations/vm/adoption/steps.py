@@ -4,6 +4,10 @@ One task runs all steps, so that interrupting the command cannot leave a VM on a
 without Pacemaker's knowledge.
 
 In all functions, the argument ``item`` is the VM's entry for the pillar's ``vms``.
+
+The task has no lock on the cluster and may have an old pillar, so it writes only the resources and
+constraints of its VM. Disk leases are switched on afterwards. Earlier, they would tie every local
+VM to the cluster filesystem, and two hosts' local disks with one path would share a lease.
 """
 
 from __future__ import annotations

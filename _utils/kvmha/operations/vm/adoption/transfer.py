@@ -2,7 +2,7 @@
 
 That definition names the current data at every moment: the guest is paused from the switch until
 the definition is on the disk. A domain that is off is started paused, so its guest never runs, and
-its own confined QEMU reads the images. See ADR 90.
+its own confined QEMU reads the images.
 """
 
 from __future__ import annotations

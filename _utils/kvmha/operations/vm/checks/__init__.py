@@ -1,1 +1,1 @@
-"""Suspending the guest checks of VMs for a while. See ADR 85."""
+"""Suspending the guest checks of VMs for a while."""

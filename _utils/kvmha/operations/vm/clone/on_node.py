@@ -1,4 +1,4 @@
-"""Cloning a VM on a node, into a hidden directory that is renamed when complete. See ADR 103."""
+"""Cloning a VM on a node, into a hidden directory that is renamed when complete."""
 
 from __future__ import annotations
 

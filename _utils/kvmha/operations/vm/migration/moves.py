@@ -1,4 +1,8 @@
-"""Can a VM come to a node? Judged for all nodes in the matrix, and for the moves of a job."""
+"""Can a VM come to a node? Judged for all nodes in the matrix, and for the moves of a job.
+
+Only the moves that the scheduler predicts for a job can refuse it. A check of all VMs on all nodes
+would also refuse work that moves nothing, such as the deployment that fixes the obstacle.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Renaming a VM: a stop, its files, and one edit of the CIB that also starts it. See ADR 92."""
+"""Renaming a VM: a stop, its files, and one edit of the CIB that also starts it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Listing and cancelling the VMs' background tasks, such as backups and clones. See ADR 72.
+"""Listing and cancelling the VMs' background tasks, such as backups and clones.
 
 Neither operation takes the cluster's lock. The tasks are recorded on the shared filesystems, so it
 is enough to query one node for each filesystem.

@@ -1,4 +1,4 @@
-"""Memory in the CIB, in MiB. See docs/adr/0069-placement-by-measured-memory.md."""
+"""Memory in the CIB, in MiB."""
 
 from __future__ import annotations
 

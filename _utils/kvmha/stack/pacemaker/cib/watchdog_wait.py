@@ -4,6 +4,11 @@ This property is how long the cluster waits for a lost node's watchdog to reset 
 exceed every node's watchdog timeout, because a node that is considered dead too early still writes
 to the shared disks. Pacemaker refuses to start, or exits, on a node where the property is positive
 and not longer than ``SBD_WATCHDOG_TIMEOUT``. Source: Pacemaker Explained.
+
+The two values cannot change at one moment, so the property is raised first and lowered last. Only a
+caller who knows that all nodes have restarted may lower it, by ``shorten_wait``. The value -1 would
+not do: each node would derive it from its own watchdog, and while those differ, one node could
+recover the VMs of another that still runs.
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
 """The resource agents that kvmha installs on the nodes, and the switch to them.
 
 Their source is in the top-level folder ``agents``.
-See docs/adr/0038-two-resource-agents.md and docs/adr/0062-a-mount-outlasts-its-disks-name.md.
+See docs/adr/0038-two-resource-agents.md.
 """

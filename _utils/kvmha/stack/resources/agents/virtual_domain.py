@@ -1,6 +1,6 @@
 """``ocf:kvmha:VirtualDomain``: the distribution's agent, checked against QEMU's process.
 
-See docs/adr/0081-a-healthy-vm-costs-no-program.md for the actions that do without that agent.
+See ADR 38.
 """
 
 from __future__ import annotations

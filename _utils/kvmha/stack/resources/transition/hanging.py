@@ -1,4 +1,7 @@
-"""The refusal to stop or move anything whose disks hang: Pacemaker would fence its host."""
+"""The refusal to stop or move anything whose disks hang: Pacemaker would fence its host.
+
+Storage that returns errors holds no stop back, which leaves a way out when an array is gone.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,10 @@
-"""Compares a node's iSCSI records and sessions with the pillar, and plans the changes."""
+"""Compares a node's iSCSI records and sessions with the pillar, and plans the changes.
+
+An I/O error makes OCFS2 panic and GFS2 withdraw, so a data disk without multipath waits for its
+portal without a limit. Its retries are unlimited too: otherwise the kernel fails a request that is
+older than 180 s at the unit attention after the new login. Moving such a disk to multipath would
+need an outage.
+"""
 
 from __future__ import annotations
 

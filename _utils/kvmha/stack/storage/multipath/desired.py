@@ -28,6 +28,9 @@ def desired_conf(spec: ClusterSpec, texts: Mapping[str, str], maps: Maps) -> Des
     Data disks queue: an I/O error would make OCFS2 reset the host. SBD's disks do not, or the
     fence agent would hang on one and not use the others. Both are set for each disk, because
     multipath's built-in settings for an array override the section ``defaults``.
+
+    The section ``overrides`` would also reach the host's own disks. A disk with both data and SBD
+    queues, because a blocked fence agent matters only with a second failure.
     """
     multipath = spec.storage.multipath
     devnodes = [("devnode", pattern) for pattern in multipath.blacklist.devnodes]

@@ -1,4 +1,4 @@
-"""Removes the cloud-init seed from a running VM: docs/adr/0044-the-seed-is-a-virtio-disk.md.
+"""Removes the cloud-init seed from a running VM.
 
 Only the node that runs the VM knows when the guest has released the file. If it were deleted
 earlier, the VM could not migrate.

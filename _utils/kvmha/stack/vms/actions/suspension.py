@@ -1,4 +1,8 @@
-"""Suspends a VM's guest checks with a node attribute, set on all members to survive a failover."""
+"""Suspends a VM's guest checks with a node attribute, set on all members to survive a failover.
+
+The attribute is transient, so no configuration changes. Its end is a time of the clock, because
+hosts share no uptime.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 With a dynamic one, the target would relabel the disks while the guest still runs on the source.
 libvirt does not start a domain with an SELinux label on a host without SELinux.
+
+Where SELinux does not confine VMs by default, as on SLES 16.0, no label is needed. kvmha writes no
+default into ``qemu.conf`` there, because either value could change the confinement of existing VMs.
 """
 
 from __future__ import annotations

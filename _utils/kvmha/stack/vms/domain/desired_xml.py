@@ -1,4 +1,7 @@
-"""Between the pillar's words for a domain and its XML; what has no word is kept as it is."""
+"""Between the pillar's words for a domain and its XML; what has no word is kept as it is.
+
+To find such XML, each object is written back after it is read, and compared. See ADR 8.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,12 @@
 """The CPU model and machine type of a VM: chosen once from what all hosts have, then kept.
 
 The choice is recorded in the metadata of the domain XML. A domain without that record was created
-by an earlier release, or adopted, and gets no default hardware. See ADR 41.
+by an earlier release, or adopted, and gets no default hardware.
+
+The cluster starts transient domains, so libvirt would resolve a machine alias again at each start.
+The record has a version, so that new default devices leave existing VMs unchanged. The CPU has
+``check='none'``, so only the migration matrix finds a later host that lacks the model. The ranked
+list of models needs a line for each new generation of CPUs.
 """
 
 from __future__ import annotations

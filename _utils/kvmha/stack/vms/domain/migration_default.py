@@ -1,6 +1,9 @@
 """Sets the default of ``migrate``: true for each VM whose pillar settings allow live migration.
 
-See docs/adr/0064-vms-migrate-by-default.md.
+A VM that does not migrate restarts whenever its host is emptied. The pillar alone decides, because
+master, nodes and timers must agree before any host has libvirt. The default is resolved after
+validation, so it makes no pillar invalid. Old and new VMs get the same default: otherwise two equal
+entries would behave differently.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 libvirt assigns missing addresses at each start of a transient domain, so adding or removing one
 device would move the others. Source: https://libvirt.org/pci-addresses.html.
+
+kvmha assigns them itself, because asking libvirt would mean defining a domain during a plan.
 """
 
 from __future__ import annotations

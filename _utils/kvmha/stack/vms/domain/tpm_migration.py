@@ -1,4 +1,8 @@
-"""Whether a VM with a TPM migrates by default: decided at its creation, and kept. See ADR 104."""
+"""Whether a VM with a TPM migrates by default: decided at its creation, and kept.
+
+It needs a recent libvirt and swtpm on all hosts, which the pillar cannot show. The swtpm of an
+existing VM may have been started without that ability, whatever is installed now.
+"""
 
 from __future__ import annotations
 

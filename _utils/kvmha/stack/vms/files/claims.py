@@ -1,7 +1,10 @@
-"""Keeps a VM from getting another VM's UUID, MAC address or disk. See ADR 92.
+"""Keeps a VM from getting another VM's UUID, MAC address or disk.
 
 The other VM need not be in the pillar, so the check uses the stored domain XMLs. They are read only
 when a VM is about to get a new UUID, MAC address or disk.
+
+A VM that leaves the pillar keeps running, or can come back, so its XML owns these until it is
+deleted. A node does not see the VMs on a filesystem that it has not mounted.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Reads the record of a VM's last rename, and checks the pillar against it. See ADR 92."""
+"""Reads the record of a VM's last rename, and checks the pillar against it."""
 
 from __future__ import annotations
 

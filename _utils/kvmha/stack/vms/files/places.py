@@ -1,6 +1,10 @@
-"""Finds the current file and format of each disk of a VM. See ADR 73.
+"""Finds the current file and format of each disk of a VM.
 
 The format comes from the domain XML, never from a header: a guest can write any to a raw disk.
+
+New files are qcow2 by default, because only that records changes for incremental backups. A
+conversion is a move to a name with another suffix. One name thus never stands for two formats, one
+write of the XML switches both, and the VM can fail over at any moment.
 """
 
 from __future__ import annotations

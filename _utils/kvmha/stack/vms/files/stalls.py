@@ -1,13 +1,15 @@
 """Records when a job freezes or pauses a guest, so the guest check does not take it for hung.
 
 One file for each VM holds the latest time at which this stall ends, as the host's uptime. The file
-needs no cleanup: after a killed job, failed checks are ignored for at most LONGEST_SECONDS. See ADR
-63.
+needs no cleanup: after a killed job, failed checks are ignored for at most LONGEST_SECONDS.
 
 A job that needs the guest to stay paused also sets a hold, a mark that keeps the resource agent
 from resuming the guest. The agent resumes guests that an I/O error has paused. If such an error
 came before the job's pause, libvirt still reports the error as the reason. A hold stays set if its
 job is killed.
+
+The VM's lock could replace neither file: a freeze outlives a job that is killed, and a backup keeps
+the lock for hours.
 """
 
 from __future__ import annotations

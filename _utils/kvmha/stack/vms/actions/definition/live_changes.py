@@ -1,4 +1,9 @@
-"""Applies changes to the running VMs of this node, as far as they need no restart."""
+"""Applies changes to the running VMs of this node, as far as they need no restart.
+
+A guest may ignore a request, and a second run must still change nothing. So the running domain's
+metadata records each refusal; that record migrates with the VM, and ends with it. Only
+``live=True`` repeats a refused change, even if the cause has passed.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Records the virtual hardware that each host supports (its "offer"), for creating VMs.
 
 The records are on the shared filesystems, so they stay available while a host is down.
+
+One node creates a VM for all hosts, and none has libvirt at the time of the first plan. So a record
+is a cache, and no part of a plan.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Runs a long task on a VM, and records its progress. It locks only that VM. See ADR 72."""
+"""Runs a long task on a VM, and records its progress. It locks only that VM.
+
+Copying 4 TB takes ten hours: the cluster cannot be locked for that long, and no total time limit
+suits all sizes. Lock and record lie on the cluster filesystem, so any node can list the tasks
+without a daemon. A running record without the lock means that the task was interrupted.
+"""
 
 from __future__ import annotations
 
