@@ -1,15 +1,12 @@
-"""The reference pages: every key of the pillar, and every rule between keys."""
+"""The reference page of every key of the pillar."""
 
 from __future__ import annotations
 
-import inspect
 import re
-from collections.abc import Iterable
 from typing import Any
 
 from kvmha.core.values import POWERS, TYPED_MS_PER
 from kvmha.model.cluster import ClusterSpec
-from kvmha.model.rules import Rule
 from kvmha.model.schema.fields import Meta, class_of, classes_of, default_of, fields_of
 from kvmha.model.schema.written import KINDS, is_list, limits, place_of, summary, written, yaml_line
 
@@ -18,7 +15,7 @@ _PILLAR = """# Pillar reference
 
 All keys belong under the top-level key `kvmha`. An omitted or empty key takes its default.
 Check a file with `salt-run kvmha.validate_pillar FILE` before you deploy it;
-[Validation rules](rules.md) lists the checks that involve several keys. The example after each
+[Pillar codes](pillar-codes.md) has the rules that involve several keys. The example after each
 table shows the syntax of its keys, and is not necessarily a valid combination.
 A list of one name, address or path needs no brackets.
 
@@ -33,36 +30,12 @@ For completion and validation in your editor, use the JSON Schema
 # yaml-language-server: $schema=/opt/kvmha/docs/reference/kvmha.schema.json
 ```
 """
-_RULES = """# Validation rules
-
-After checking each value in the pillar, kvmha applies these rules. Each rule
-has an example of the same name in `tests/cases/spec`."""
-_SUBJECTS = {"vms": "VMs", "pillar": "General"}  # where the folder's name is no heading
 
 
 def pillar_page(cls: type = ClusterSpec) -> str:
     """Return the page of all keys, a section for each class, as Markdown."""
     sections = [_section(part) for part in classes_of(cls)]
     return "\n".join([_GENERATED, _PILLAR.replace("@UNITS@", _units()), *sections])
-
-
-def rules_page(rules: Iterable[Rule]) -> str:
-    """Return the page of all rules as Markdown."""
-    lines = [_GENERATED, _RULES]
-    area = ""
-    for rule in sorted(rules, key=lambda rule: rule.check.__module__):
-        home = rule.check.__module__.split(".")[2]
-        if home != area:
-            area = home
-            lines += [
-                f"\n## {_SUBJECTS.get(area, area.capitalize())}\n",
-                "| Rule | Requirement | Source |",
-                "| - | - | - |",
-            ]
-        meaning, _, rest = inspect.cleandoc(rule.check.__doc__ or "").partition("\n\n")
-        source = rest.partition("Source:")[2].partition("\n\n")[0]
-        lines.append(f"| `{rule.name}` | {_cell(meaning)} | {_cell(source)} |")
-    return "\n".join(lines) + "\n"
 
 
 def example_line(name: str, meta: Meta) -> str:

@@ -61,8 +61,8 @@ def test_headings_differ():
 
 def test_every_rule_is_on_the_page():
     rules = validate.rules.RULES  # filled by the modules that validate imports
-    page = (ROOT / "docs/reference/rules.md").read_text()  # by a process with other imports
-    assert sorted(re.findall(r"^\| `(\w+)` \|", page, re.MULTILINE)) == sorted(rules)
+    page = (ROOT / "docs/reference/pillar-codes.md").read_text()  # by a process with other imports
+    assert set(re.findall(r"^Rule `(\w+)`: \S", page, re.MULTILINE)) == set(rules)
     assert "ocfs2_fs.h" in page
 
 
