@@ -8,6 +8,20 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+# Execution functions that only states and jobs call, beside the pairs of ``plan`` and ``apply``.
+HELPERS_OF_STEPS = {
+    "filesystem.write_test_files",
+    "kvmha.layout",
+    "kvmha.members_missing",
+    "kvmha_job.act",
+    "kvmha_job.look",
+    "kvmha_job.task",
+    "kvmha_master.layout",
+    "kvmha_observe.acts_for_cluster",
+    "libvirt_domain.record_host",
+    "libvirt_migration.identity",
+    "sbd.header_missing",
+}
 
 
 @dataclass(frozen=True)
@@ -33,3 +47,8 @@ def modules(folder: str) -> list[Module]:
         virtual = re.search(r'^__virtualname__ = "(\w+)"', source, re.MULTILINE)
         every.append(Module(virtual[1] if virtual else path.stem, path, ast.parse(source)))
     return [module for module in every if module.functions]
+
+
+def is_step(name: str) -> bool:
+    """Return True if the execution function ``name`` is a step of a deployment, or serves one."""
+    return name in HELPERS_OF_STEPS or bool(re.search(r"[._](plan|apply)$", name))

@@ -10,6 +10,7 @@ import pytest
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
 
+from scripts.salt_functions import HELPERS_OF_STEPS
 from tests.conftest import ROOT
 from tests.salt.test_unknown_arguments import public
 from tests.support.check_all import check_all
@@ -51,10 +52,21 @@ def test_broken_links_and_forgotten_pages_fail_the_build(tmp_path):
         assert word in done.stderr
 
 
-@check_all("kind", ["runners", "modules", "states"])
-def test_every_salt_function_is_in_the_reference(kind, site):
-    page = (site / f"reference/{kind}.html").read_text(encoding="utf-8")
-    assert re.findall(r"<h[23]>(\w+\.\w+)<", page) == public(f"_{kind}")
+def functions_on(site, name):
+    page = (site / f"reference/{name}.html").read_text(encoding="utf-8")
+    return re.findall(r"<h[23]>(\w+\.\w+)<", page)
+
+
+@check_all("kind", ["runners", "states"])
+def test_every_runner_and_state_is_in_the_reference(kind, site):
+    assert functions_on(site, kind) == public(f"_{kind}")
+
+
+def test_steps_are_listed_apart_from_the_functions_that_people_call(site):
+    called, steps = functions_on(site, "modules"), functions_on(site, "steps")
+    assert sorted([*called, *steps]) == sorted(public("_modules"))
+    assert {"pacemaker.export", "sbd.status"} <= set(called)
+    assert {"pacemaker.apply", "kvmha.time_plan", *HELPERS_OF_STEPS} <= set(steps)
 
 
 def test_pages_that_messages_refer_to_have_their_anchors(site):
