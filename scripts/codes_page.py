@@ -43,7 +43,7 @@ def page() -> str:
     examples = _examples()
     codes = {name: _codes_of(rule, examples) for name, rule in RULES.items()}
     sections = {
-        code: _shown(its, {name for name in RULES if code in codes[name]})
+        code: _shown(code, its, {name for name in RULES if code in codes[name]})
         for code, its in examples.items()
     }
     written = yaml.safe_load((ROOT / "scripts/codes.yaml").read_text(encoding="utf-8"))
@@ -60,11 +60,16 @@ def _examples() -> dict[str, list[Example]]:
     return examples
 
 
+def _is_own(code: str, case: str) -> bool:
+    """Return True if ``case`` is that of a rule whose module has ``code``."""
+    rule = RULES.get(case)
+    return bool(rule) and f'"{code}"' in inspect.getsource(inspect.getmodule(rule.check))
+
+
 def _codes_of(rule: Rule, examples: dict[str, list[Example]]) -> set[str]:
     """Return the codes in the rule's case that its module has; all of them if it has none."""
     codes = {code for code, its in examples.items() if any(it.case == rule.name for it in its)}
-    source = inspect.getsource(inspect.getmodule(rule.check))
-    return {code for code in codes if f'"{code}"' in source} or codes
+    return {code for code in codes if _is_own(code, rule.name)} or codes
 
 
 def _rule(name: str) -> str:
@@ -75,9 +80,9 @@ def _rule(name: str) -> str:
     return f"Rule `{name}`: {' '.join(text.split()).replace('``', '`')}\n"
 
 
-def _shown(examples: list[Example], rules: set[str]) -> str:
+def _shown(code: str, examples: list[Example], rules: set[str]) -> str:
     """Return a few examples with different hints, each below its rule; then the other rules."""
-    own = [example for example in examples if example.case in rules] or examples
+    own = [example for example in examples if _is_own(code, example.case)] or examples
     parts = []
     for example in list({example.hint: example for example in own}.values())[:MOST_EXAMPLES]:
         if example.case in rules:
