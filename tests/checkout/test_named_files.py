@@ -1,4 +1,4 @@
-"""What pages name is there: files, and what CONTRIBUTING.md says is in them."""
+"""What pages name is there: files, and what the pages for contributors say is in them."""
 
 from __future__ import annotations
 
@@ -9,6 +9,9 @@ from tests.support.check_all import check_all
 
 PAGES = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "formulas").rglob("*.md")]
 CONTRIBUTING = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
+FOR_CONTRIBUTORS = CONTRIBUTING + "".join(
+    page.read_text(encoding="utf-8") for page in ROOT.glob("docs/development/*.md")
+)
 LIBRARY = ROOT / "_utils" / "kvmha"
 OURS = {path.name for path in ROOT.iterdir()} - {"build"}  # has only the output of earlier runs
 
@@ -31,14 +34,14 @@ def test_files_of_the_library_are_there(page):
 
 def test_files_for_contributors_are_there():
     """NAME stands for a name that the reader chooses."""
-    spans = re.findall(r"`([\w.*/-]+)`", CONTRIBUTING)
+    spans = re.findall(r"`([\w.*/-]+)`", FOR_CONTRIBUTORS)
     paths = {span.partition("NAME")[0] for span in spans if span.partition("/")[0] in OURS}
     assert len(paths) > 20
     assert not {path for path in paths if not any(ROOT.glob(path.rstrip("/")))}
 
 
 def test_files_for_contributors_have_what_is_said_to_be_in_them():
-    places = re.findall(r"`(\w+)`\s+in\s+`([\w./]+\.py)`", CONTRIBUTING)
+    places = re.findall(r"`(\w+)`\s+in\s+`([\w./]+\.py)`", FOR_CONTRIBUTORS)
     assert len(places) > 5
     missing = {
         f"{name} in {path}"

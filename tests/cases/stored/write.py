@@ -1,4 +1,4 @@
-"""Have this checkout write one sample of each stored file; CONTRIBUTING.md has the command.
+"""Have this checkout write one sample of each stored file: see docs/development/recipes.md.
 
 They land in the directory of its version, or in the one given, each under its last name.
 ``master.pem`` is a key that was made for these backups alone.
