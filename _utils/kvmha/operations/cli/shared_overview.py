@@ -24,6 +24,7 @@ from kvmha.core.errors import KvmhaError, of_system
 from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.salt_commands import as_typed
+from kvmha.jobs import role_verbs
 from kvmha.jobs.salt_adapter import members
 from kvmha.operations.cli import roles
 
@@ -131,13 +132,14 @@ def _look(command: Sequence[str], lock: int) -> Mapping[str, Any]:
         command,
         ok=None,
         timeout=_TIMEOUT,
-        env={"PATH": environ["PATH"]},
+        env={"PATH": environ["PATH"], role_verbs.VARIABLE: ""},  # the result is for all roles
         descriptors=[lock],
         hint="run kvmha status on the master; if the command is missing: kvmha setup-access",
     )
-    with suppress(ValueError, LookupError, TypeError):
-        answer = json.loads(done.stdout)
-        if problems := answer.get("problems"):
-            raise KvmhaError("\n".join(problems))
-        return dict(printable.data(answer["state"], as_typed))
+    with suppress(ValueError):
+        match json.loads(done.stdout):
+            case {"state": dict(state)}:
+                return dict(printable.data(state, as_typed))
+            case {"problems": problems}:
+                raise KvmhaError("\n".join(problems))
     raise KvmhaError(printable.short(printable.text(done.output), 2000), hint="kvmha status")
