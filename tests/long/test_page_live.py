@@ -59,7 +59,9 @@ def page(story, tmp_path, monkeypatch):
     monkeypatch.setattr(steps, "SECONDS", PATIENCE)
     with chromium(tmp_path) as driver:
         driver.set_window_size(1400, 900)
-        browser.enter(driver, cockpit.of_lab(story.lab.spec), "operator", "/kvmha#/vms/web1/console")
+        browser.enter(
+            driver, cockpit.of_lab(story.lab.spec), "operator", "/kvmha#/vms/web1/console"
+        )
         yield driver
 
 

@@ -50,4 +50,4 @@ def test_without_any_host_nothing_is_promised(site_with):
 
 def test_the_outlook_goes_by_codes_that_exist():
     listed = re.findall(r"`(\w+)`", (ROOT / "docs/reference/status-codes.md").read_text())
-    assert failover._PREVENTING | failover._ENDANGERING | failover._UNTESTED <= {*listed}
+    assert {*listed} >= failover._PREVENTING | failover._ENDANGERING | failover._UNTESTED

@@ -292,3 +292,18 @@ def test_a_preview_begins_again_after_the_deployment_of_another_vm(site):
 
     world.cmd = cmd
     assert site.type(f"{CREATE} test=True", world).problems == []
+
+
+def test_a_smaller_disk_is_refused_and_not_saved(created):
+    site = created.copy()
+    succeeds(site, "set_vm app1 disk=8MiB")
+    before = entry(site, "app1")
+    assert "disks cannot shrink" in refusal(site, "set_vm app1 disk=4MiB memory=48MiB")
+    assert entry(site, "app1") == before
+
+
+def test_a_clone_that_is_to_start_asks_nothing_after_its_copy(created):
+    site = created.copy()
+    with attendant.present(Attendant(lambda _: "")):
+        succeeds(site, "clone_vm app1 copy1 start=True")
+    assert runs(site, "copy1")

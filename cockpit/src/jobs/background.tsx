@@ -11,7 +11,7 @@ export interface LeftJob {
 export function BackgroundJob({ title, job, onDismiss }: LeftJob & { onDismiss(): void }) {
   const { level, title: state } = job.outcome
     ? OUTCOMES[job.outcome.kind]
-    : ({ level: "info", title: "Running" } as const);
+    : ({ level: "info", title: job.preview ? "Running" : "Planning; it ends if it has a question" } as const);
   const dismiss = (
     <Button look="link small" onClick={onDismiss}>
       Dismiss

@@ -10,6 +10,8 @@ import { Select } from "../widgets/inputs";
 
 /** In seconds: three of the command's updates are missing. */
 const STALE_AFTER = 45;
+/** The banner moves the page, so a slow cluster must not bring it up at each update. */
+const BANNER_AFTER = 120;
 
 export function Header({ feed, line }: { feed: Feed; line: Overview }) {
   const [, render] = useState({});
@@ -20,7 +22,7 @@ export function Header({ feed, line }: { feed: Feed; line: Overview }) {
 
   const time = line.state ? feed.time : undefined;
   const failure = feed.failure || line.error;
-  const isStale = time !== undefined && (failure || Date.now() / 1000 - time > STALE_AFTER);
+  const isOlder = (seconds: number) => time !== undefined && (failure || Date.now() / 1000 - time > seconds);
   const clusters = Object.entries(line.clusters);
   const chosen = clusters.find(([, minion]) => minion === option("minion")) ?? clusters[0];
   return (
@@ -42,12 +44,12 @@ export function Header({ feed, line }: { feed: Feed; line: Overview }) {
           {line.user.name} ({line.user.role})
         </small>
         {time !== undefined && (
-          <small id="age" class={isStale ? "odd" : ""}>
+          <small id="age" class={isOlder(STALE_AFTER) ? "odd" : ""}>
             Updated {ago(time)}
           </small>
         )}
       </header>
-      {isStale && (
+      {isOlder(BANNER_AFTER) && (
         <div id="stale">
           <Alert level="warning" title="This is the last known state">
             {failure || "Waiting for the cluster's answer."}

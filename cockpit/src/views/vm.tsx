@@ -12,7 +12,7 @@ import { diskUse, isOff, Tags } from "./vm-list";
 import { Backups, History, Snapshots } from "./vm-records";
 
 function actionsFor(vm: Vm): ActionName[] {
-  if (vm.state === "undeployed") return ["start", "change", "delete"];
+  if (vm.state === "undeployed") return ["start", "delete"];
   const always: ActionName[] = ["snapshot", "backup", "cd", "change", "clone"];
   if (vm.state === "stopped") return ["start", ...always, "delete"];
   if (isOff(vm)) return ["start", "stop", ...always, "delete"];

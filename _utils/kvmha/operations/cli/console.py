@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from kvmha.core import printable
 from kvmha.core.errors import KvmhaError
 from kvmha.core.salt_commands import as_typed
 from kvmha.jobs import role_verbs
@@ -44,6 +45,8 @@ def run(given: Mapping[str, str], options: argparse.Namespace) -> int:
     """Open the console, and return the exit status: 75 if another attempt may succeed."""
     from kvmha.operations.cli.salt_run import as_salt_run, configuration
 
+    if options.vnc is None:  # finding the VM and logging in take some seconds
+        sys.stderr.write(f"kvmha: connecting to {printable.line(given['name'])}\n")
     user = _caller()  # before this process becomes the master's user
     with as_salt_run([], options), notices.collected(are_printed=True):  # each warning once
         from kvmha.operations.vm.console import opening, session, vnc_port

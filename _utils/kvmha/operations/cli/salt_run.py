@@ -89,9 +89,7 @@ def _end(opts: dict[str, Any], answer: object, status: int, outputter: str | Non
 
 
 @contextmanager
-def as_salt_run(
-    words: Sequence[str], options: argparse.Namespace, *modules: str
-) -> Iterator[None]:
+def as_salt_run(words: Sequence[str], options: argparse.Namespace, *modules: str) -> Iterator[None]:
     if not find_spec("salt"):
         hint = "use the command on the Salt master; only kvmha check FILE works without one"
         raise KvmhaError(f"{sys.executable} has no Salt", hint=hint)

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
-from kvmha.core import files, secrets
+from kvmha.core import files, secrets, values
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem, Refused
 from kvmha.core.immutable import immutable
@@ -276,6 +276,7 @@ def _save(
                 f"choose another name, or delete them: salt-run kvmha.delete_disks {vm} test=True"
             )
             raise Refused(f"the disks of a former VM {vm} still exist", hint=hint)
+        refuse(list(_shrinking(load(deployment.last.document), deployment.job.cluster, vm)))
         steps = [
             replace(step, if_failed=left if file.entry or writing else "") for step in work.steps
         ]
@@ -283,6 +284,17 @@ def _save(
 
     order = Order((vm,), draft, command.words, _SAVE_FIRST, extend)
     return deploy(master, order, allow=command.allow, test=test)
+
+
+def _shrinking(deployed: ClusterSpec, wanted: ClusterSpec, name: str) -> Iterator[str]:
+    """Yield an error for each disk of the VM ``name`` that would be smaller than it is."""
+    old, new = (
+        {disk.place: disk.size for vm in cluster.vms if vm.name == name for disk in vm.disks}
+        for cluster in (deployed, wanted)
+    )
+    for place in (it for it in new if new[it] < old.get(it, 0)):
+        size = values.size(old[place])
+        yield f"{place} of {name} has {size}, and disks cannot shrink (hint: give at least {size})"
 
 
 def _save_only(writing: Sequence[JobStep], file: VmFile, *, test: bool) -> dict[str, Any]:

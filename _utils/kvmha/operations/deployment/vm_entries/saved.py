@@ -9,8 +9,8 @@ from typing import Any
 from kvmha.core.allowance import AllowanceLike
 from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import DEPLOY, Plan
+from kvmha.jobs import attendant, saved_entries
 from kvmha.jobs import draft as drafts
-from kvmha.jobs import saved_entries
 from kvmha.jobs.runner import Work, command_line
 from kvmha.jobs.salt_adapter.master import Master
 from kvmha.model.rule_helpers import known
@@ -59,7 +59,9 @@ def start_copy(
     if test:
         return copied | done.noted(f"{vm} is then added to the pillar, and deployed").to_dict()
     try:
-        started = Plan.from_dict(apply(renewed(master), [vm]))  # the copy may have taken hours
+        # The copy may have taken hours: the pillar is read again, and nobody is asked.
+        with attendant.present(attendant.Attendant()):
+            started = Plan.from_dict(apply(renewed(master), [vm]))
     except KvmhaError as error:
         raise KvmhaError(f"{vm} is copied, but not started:\n{error}") from None
     return copied | Plan.joined([done, started]).to_dict()

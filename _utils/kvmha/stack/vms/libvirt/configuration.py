@@ -16,8 +16,8 @@ from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.host import services
 from kvmha.stack.pacemaker import pacemaker
 from kvmha.stack.resources import migration_time
-from kvmha.stack.vms.libvirt import desired as libvirt_desired
 from kvmha.stack.vms.libvirt import apparmor, desired_shutdown, desired_tcp, format_conf
+from kvmha.stack.vms.libvirt import desired as libvirt_desired
 from kvmha.stack.vms.libvirt.client import Libvirt
 
 _SHOWN = "ActiveState,UnitFileState,ExecMainStartTimestampMonotonic"
