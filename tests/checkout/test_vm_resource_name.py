@@ -13,7 +13,7 @@ EXEMPT = {
     "core/names.py",
     "stack/agents/embedded.py",
 }  # the second is generated from the shell agents
-OTHER_MEANINGS = {("operations/cli/arguments.py", "vm-")}  # a command, such as vm-backups
+OTHER_MEANINGS = {("operations/cli/arguments.py", "vm-"), ("jobs/role_verbs.py", "vm-backups")}
 PREFIX = re.compile(r"\bvm-")
 FILE_OR_LINK = re.compile(r"[\w/-]+\.(md|json)\b(#[\w-]+)?")
 

@@ -14,7 +14,7 @@ from kvmha.core.address import Address
 from kvmha.core.errors import KvmhaError
 from kvmha.operations.cluster.pillar_check.pillar_check import check_files
 from kvmha.operations.drills.faults import format_packet_filter
-from kvmha.operations.vm.console import format_screenshot
+from kvmha.operations.vm.console import format_screenshot, format_state
 from kvmha.operations.vm.importing import format_ovf, format_vmdk, format_vmx
 from kvmha.stack.corosync import format_cmap, format_tools
 from kvmha.stack.corosync import format_conf as corosync_conf
@@ -360,6 +360,7 @@ def _virsh(text):
     format_virsh.volumes(text)
     format_virsh.info(text)
     format_virsh.blocks(text)
+    format_state.is_settled(text)
 
 
 @target("packet_filter", output, "faults/*/rules.*")

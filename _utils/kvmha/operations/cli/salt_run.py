@@ -90,6 +90,7 @@ def _end(opts: dict[str, Any], answer: object, status: int, outputter: str | Non
 
 @contextmanager
 def as_salt_run(words: Sequence[str], options: argparse.Namespace, *modules: str) -> Iterator[None]:
+    """Let the block run with the arguments of ``salt-run``, and with this command's user."""
     if not find_spec("salt"):
         hint = "use the command on the Salt master; only kvmha check FILE works without one"
         raise KvmhaError(f"{sys.executable} has no Salt", hint=hint)
