@@ -20,7 +20,7 @@ def enter(driver: WebDriver, login: Login, user: str, place: str = "/kvmha") -> 
     frame = expected.frame_to_be_available_and_switch_to_it(
         (By.CSS_SELECTOR, f"iframe[name='cockpit1:localhost{page}'][data-loaded]")
     )
-    wait, failure = WebDriverWait(driver, 60, poll_frequency=0.02), f"{user} does not get {page}"
+    wait, failure = WebDriverWait(driver, 300, poll_frequency=0.02), f"{user} does not get {page}"
     driver.get("about:blank")
     driver.get(f"http://127.0.0.1:{login.port}{place}")
     if wait.until(expected.any_of(frame, name), failure) is not True:

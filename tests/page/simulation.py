@@ -176,7 +176,7 @@ def _preload(home: Path, server: cockpit.Cockpit) -> subprocess.Popen[bytes]:
 
 
 def _until(missing: Callable[[], str]) -> None:
-    eventually(missing, timeout=60, interval=0.05)
+    eventually(missing, timeout=300, interval=0.05)
 
 
 def _set_up_master(home: Path) -> None:

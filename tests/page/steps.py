@@ -16,7 +16,7 @@ from selenium.webdriver.remote.webelement import WebElement
 from selenium.webdriver.support.select import Select
 from selenium.webdriver.support.wait import WebDriverWait
 
-SECONDS = 60
+SECONDS = 300  # other tests may fill the machine
 _PASSING = (NoSuchElementException, StaleElementReferenceException)
 
 

@@ -54,5 +54,5 @@ def _lacking_hosts(status: Status) -> list[str]:
         return ["no second host is in service"]
     quorate = (it for it in snapshot.each(Membership).values() if it.quorate)
     if any(it.votes <= it.needed for it in quorate):
-        return ["without one more host, the others would have no quorum"]
+        return ["after the loss of one more host, the others would have no quorum"]
     return []
