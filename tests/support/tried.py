@@ -102,6 +102,8 @@ class Watch:
         if not path.startswith("/") and isinstance(folder, int) and folder >= 0:
             path = f"{_path(folder)}/{path}"
         is_free = path.startswith((*self.folders, "/dev/null")) or "__pycache__" in path
+        # Other tests on this machine leave marks of ended processes, which any call tidies up.
+        is_free |= event == "os.remove" and path.startswith("/run/kvmha/left-behind/")
         if path.startswith(self.watched) or not is_free:
             self.files.append(f"{event} {path}")
             raise PermissionError(f"only looks are allowed: {event} {path}")

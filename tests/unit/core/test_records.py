@@ -413,6 +413,7 @@ def test_nothing_else_reads_json_but_from_programs_and_sealed_data():
     readers = {name for name, text in sources().items() if "json.load" in text}
     assert readers <= {
         "jobs/deployed.py",  # the pillar in a sealed backup
+        "operations/cli/shared_overview.py",  # the output of kvmha overview
         "core/records.py",
         "_pillar/kvmha_pillar.py",  # runs without the library
         *(
