@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 import yaml
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
@@ -33,6 +34,7 @@ def test_stop_start_restart_and_move(visit, simulation):
     see(page, "#vm", f"on {target}")
 
 
+@pytest.mark.slow
 def test_snapshots_backups_and_the_cd(visit, simulation):
     page = visit("admin", "/kvmha#/vms/web1/snapshots")
     begin(page, "snapshot", snapshot="second", description="yes: 1, a=b")
@@ -71,6 +73,7 @@ def test_snapshots_backups_and_the_cd(visit, simulation):
     see(page, "#history", "tools.iso")
 
 
+@pytest.mark.slow
 def test_create_change_clone_and_delete(admin, simulation):
     begin(admin, "create", "#vms", name="new1", memory="much", disk="1GiB", tags="a,b")
     click(admin, "#submit")
@@ -105,6 +108,7 @@ def test_create_change_clone_and_delete(admin, simulation):
     see(admin, row("new2"), "undeployed")
 
 
+@pytest.mark.slow
 def test_the_maintenance_of_a_host(admin, simulation):
     host = simulation.host_of("web1")
     begin(admin, "maintenance", row(host))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 import subprocess
 
+import pytest
 import yaml
 from selenium.webdriver.support.select import Select
 
@@ -59,6 +60,7 @@ def test_a_hidden_page_runs_no_command(viewer, simulation):
     until(viewer, follows, "to start its command again")
 
 
+@pytest.mark.slow
 def test_with_several_clusters_each_command_names_one(visit, simulation):
     other = simulation.home / "kvmha/beta"
     other.mkdir()
@@ -123,6 +125,7 @@ def test_failed_stale_and_unhealthy(visit, simulation):
     assert "A failover would work now" not in find(page, "#failover").text
 
 
+@pytest.mark.slow
 def test_search_and_tags_with_300_vms(visit, simulation):
     simulation.reset(300)
     page = visit("viewer")
@@ -140,6 +143,7 @@ def test_search_and_tags_with_300_vms(visit, simulation):
     until(page, lambda: len(texts(page, "#vms [data-row]")) == 300, "all rows")
 
 
+@pytest.mark.slow
 def test_a_cluster_without_vms(visit, simulation):
     simulation.reset(0)
     see(visit("viewer"), "#vms", "This cluster has no VMs yet")

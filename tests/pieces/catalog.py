@@ -57,7 +57,7 @@ _OF_AGENTS = (
 QUICK = Piece("check", "the main job with a power loss, in the lab", _MAIN_JOB,
               Site(pillars.demo(), release="bookworm", image="bare", deployed=False))
 SLOW = Piece("slow", "the tests marked slow that need no lab",
-             dict.fromkeys(["simulated/", "salt/", "contract/", "unit/", "manual/"], REST),
+             dict.fromkeys(["simulated/", "salt/", "contract/", "unit/", "manual/", "page/"], REST),
              options=(*SIDE_BY_SIDE, "-m", "slow"))
 
 # Together they show each promise of the project's README.
