@@ -87,12 +87,6 @@ def has_openings(story, count):
     return lambda: story.until(lambda: openings() >= wanted)
 
 
-def test_a_backup_leaves_the_confined_guest_on_its_network(story):
-    run(story, "backup_vm web1")
-    story.guest("web1").wait()
-    assert not story.succeeds(story.host_of("web1"), "dmesg | grep 'DENIED.*/dev/tap'")
-
-
 def test_the_screen_on_the_page_follows_a_migration(story, page):
     await_two_openings = has_openings(story, 2)
     steps.click(page, "#open-screen")

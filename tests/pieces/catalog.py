@@ -156,8 +156,8 @@ FURTHER = (
         Part(live(guests=REST), replace(_DEMO, binding=True)),
         Part(live(hundred=REST), MANY_VMS),
     ]),
-    Piece("page", "keys from Cockpit reach a guest, after a migration and a failover too",
-          live(page=REST), WITH_CONSOLES),
+    Piece("page", "keys from Cockpit reach a guest that moves; AppArmor with snapshots",
+          live(confined=REST, page=REST), WITH_CONSOLES),
     Piece("backups", "backups beside maintenance, on a NAS that fails, and with power cuts",
           live(vm_backups=REST), _BACKED_UP, then=[
         Part(live(nas=REST), Site(pillars.on_a_nas(), mem="1536M", nas=[NFS, SMB, NFS])),
