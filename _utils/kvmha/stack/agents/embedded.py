@@ -3555,7 +3555,7 @@ readonly STALL=60       # in which more must follow
 readonly GIVE_WAY=20    # for which the recovery of another resource may have to wait
 readonly ABORT=30       # for libvirt to confirm an abort
 
-readonly errors=$markers.errors
+readonly errors=$markers.errors xml_to_send=$markers.sent.xml
 state_before=''    # of the domain; if it is unknown, no migration begins
 forgotten=/nothing # an XPath that matches if a new DC has forgotten this migration
 
@@ -3586,6 +3586,23 @@ drop_post_copy() {
         log "ignoring the option ${BASH_REMATCH[0]}"
         OCF_RESKEY_migrate_options=${OCF_RESKEY_migrate_options/"${BASH_REMATCH[0]}"/}
     done
+}
+
+# libvirt sends only those backing files that it has not found by itself, and with such a part of a
+# chain, the target's AppArmor profile lacks the rest (virt-aa-helper.c). So none is sent for a disk
+# with snapshots, as at a start. The XML may have passwords, and is therefore in no argument.
+omit_backing_files() {
+    local overlay="<source file='[^']*\.kvmha-[0-9]*\.qcow2'"
+    local chain='/^      <backingStore /,/^      <\/backingStore>/'
+    local script='set -o pipefail; umask 077; "${@:3}" | sed "$1" > "$2"'
+    if [[ $status_xml != *"model='apparmor'"* || ! $status_xml =~ $overlay ]]; then return; fi
+    if has_option --xml; then return; fi
+    if call "$BASH" -c "$script" bash "/$overlay/,/<target /{${chain}d}" "$xml_to_send" \
+        "${VIRSH[@]}" dumpxml --migratable --security-info "$name" 2> /dev/null; then
+        add_options --xml "$xml_to_send"
+    else
+        log "cannot write $xml_to_send: AppArmor on $target may refuse a snapshot's files"
+    fi
 }
 
 # The target would relabel the files of the running guest, and GFS2 shows that here at once.
@@ -3746,6 +3763,7 @@ send() { # sets `reason` if it fails
     drop_post_copy
     follow_route || return
     abort_jobs
+    omit_backing_files
     remove_files "$errors"
     spawn "$action_timeout" "$BASH" "$0" transfer
     sender=$!
@@ -3759,7 +3777,7 @@ send() { # sets `reason` if it fails
         enter aborting "$reason"
         abort_migration $sender
     fi
-    remove_files "$migrating.pid"
+    remove_files "$migrating.pid" "$xml_to_send"
     if wait $sender; then return 0; fi
     read -rd '' text 2> /dev/null < "$errors"
     reason=${reason:-$(migration_errors "$text")}
