@@ -145,7 +145,8 @@ class TimedOut(KvmhaError):
 def refuse_options(given: Mapping[str, Any]) -> None:
     """Raise KvmhaError for an argument with a leading hyphen, which looks like an option."""
     for key, value in given.items():
-        if key.startswith("__") or key == "seconds":  # Salt's own; and a time, such as -90s
+        # Salt's own; a time, such as -90s; and free text, which no program gets as an argument
+        if key.startswith("__") or key in ("seconds", "description"):
             continue
         for text in value if isinstance(value, list | tuple) else (value,):
             if isinstance(text, str) and text.startswith("-"):

@@ -198,7 +198,7 @@ def answer(
     ``entry`` is the function of the Salt module ``kvmha_job`` that received the call.
     """
     function = marked(entry, name)
-    refuse_options({key: it for key, it in arguments.items() if key != "description"})  # free text
+    refuse_options(arguments)
     hints, minion = (
         typing.get_type_hints(function),
         here if isinstance(here, Minion) else here.minion,
