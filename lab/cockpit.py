@@ -41,6 +41,7 @@ _PACKAGES = "cockpit-ws cockpit-bridge cockpit-system sudo"
 _SERVE = f"while sh -c 'LISTEN_PID=$$ LISTEN_FDS=1 exec {SERVER} --no-tls' 3<&0; do :; done"
 # Not ``-m``: typed by hand, outside of a namespace, that would change this machine.
 _ENTRY = "import sys; from lab.cockpit import _serve; _serve(int(sys.argv[1]), sys.argv[2])"
+_FIRST_LOOK = "kvmha overview --json-lines | head -n 2 >/dev/null"
 _OWN_NAMESPACES = ("--net", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
@@ -199,5 +200,6 @@ def _serve(listener: int, salt_run: str) -> None:
     if os.getpid() == 1:  # the end of this process ends all others
         signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # detached jobs leave no zombies
         sys.stdin.read()
-    else:
+    else:  # in a lab, the first look takes up to a minute
+        subprocess.run(["sh", "-c", _FIRST_LOOK], check=False)
         server.wait()

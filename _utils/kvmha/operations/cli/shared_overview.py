@@ -30,7 +30,8 @@ from kvmha.operations.cli import roles
 
 FOLDER = Path("/var/cache/kvmha")
 _CHANGED = "changed"  # a file with the time at which the last job has ended
-_REST, _TIMEOUT, _POLL = 15.0, 300.0, 0.25  # seconds: between looks, of a look, between checks
+_REST, _LONGEST_REST = 15.0, 60.0  # seconds between two looks
+_TIMEOUT, _POLL = 300.0, 0.25  # seconds: of a look, and between two checks of the file
 
 
 @immutable
@@ -42,6 +43,12 @@ class Known:
     began: float = 0.0
     ended: float = 0.0
     error: str = ""
+
+    @property
+    def rest(self) -> float:
+        """The seconds until the next look. Hosts that are healthy but slow get more."""
+        is_healthy = self.state and not (self.error or self.state.get("problems"))
+        return max(_REST, min(2 * (self.ended - self.began), _LONGEST_REST) if is_healthy else 0)
 
 
 def follow(config: Path, minion: str) -> int:
@@ -106,7 +113,7 @@ def _print(known: Known, clusters: Mapping[str, str]) -> None:
 def _is_outdated(known: Known) -> bool:
     """A time in the future counts as outdated: the clock has been set back."""
     now, changed = time.time(), float(files.read(FOLDER / _CHANGED) or 0)
-    return known.began < changed <= now or not known.ended <= now < known.ended + _REST
+    return known.began < changed <= now or not known.ended <= now < known.ended + known.rest
 
 
 def _look_unless_another_does(path: Path, command: Sequence[str]) -> None:

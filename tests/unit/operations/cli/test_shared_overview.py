@@ -11,6 +11,7 @@ from contextlib import ExitStack
 
 import pytest
 
+from kvmha.operations.cli.shared_overview import Known
 from tests.conftest import ROOT
 
 LOOK = '#!/bin/sh\necho "$*$KVMHA_ROLE_USER" >>looks\ncat answer\n'
@@ -106,3 +107,10 @@ def test_the_look_has_no_role_and_a_reader_ends_with_its_role(master):
     roles.unlink()
     master.has_run_a_job()
     assert reader.wait(60) == 1
+
+
+@pytest.mark.parametrize(
+    ("problems", "seconds", "rest"), [([], 3, 15), ([], 20, 40), ([], 200, 60), (["down"], 30, 15)]
+)
+def test_only_a_healthy_cluster_gets_a_longer_rest_for_a_slow_look(problems, seconds, rest):
+    assert Known({"problems": problems}, began=100, ended=100 + seconds).rest == rest
