@@ -47,6 +47,7 @@ omit_backing_files() {
     local overlay="<source file='[^']*\.kvmha-[0-9]*\.qcow2'"
     local chain='/^      <backingStore /,/^      <\/backingStore>/'
     local script='set -o pipefail; umask 077; "${@:3}" | sed "$1" > "$2"'
+    read_status_file
     if [[ $status_xml != *"model='apparmor'"* || ! $status_xml =~ $overlay ]]; then return; fi
     if has_option --xml; then return; fi
     if call "$BASH" -c "$script" bash "/$overlay/,/<target /{${chain}d}" "$xml_to_send" \
