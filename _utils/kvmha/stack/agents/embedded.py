@@ -3555,7 +3555,7 @@ readonly STALL=60       # in which more must follow
 readonly GIVE_WAY=20    # for which the recovery of another resource may have to wait
 readonly ABORT=30       # for libvirt to confirm an abort
 
-readonly errors=$markers.errors xml_to_send=$markers.sent.xml
+readonly errors=$markers.errors xml_to_send=$markers.sent
 state_before=''    # of the domain; if it is unknown, no migration begins
 forgotten=/nothing # an XPath that matches if a new DC has forgotten this migration
 

@@ -75,7 +75,7 @@ ENTRIES = (
           "the VM stays blocked until `crm_resource --refresh`"),
     Entry("file", "vms/VM.migrating.pid", "process that sends the VM",
           _VM, _VM, "the migration's end", _SAFE),
-    Entry("file", "vms/VM.sent.xml", "the XML for the target, if AppArmor meets snapshots",
+    Entry("file", "vms/VM.sent", "the XML for the target, if AppArmor meets snapshots",
           _VM, _VM, "the end of the migration", _SAFE),
     Entry("file", "vms/VM.errors", "errors of the last migration", _VM, _VM, "the next one", _SAFE),
     Entry("file", "vms/VM.failing",
