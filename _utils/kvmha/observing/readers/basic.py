@@ -28,7 +28,6 @@ from kvmha.stack.pacemaker.live_cib import query
 from kvmha.stack.resources.retry_status import status_and_limits
 from kvmha.stack.vms.actions.usage.usage import cpu_time, measure
 from kvmha.stack.vms.files import failing_guests
-from kvmha.stack.vms.libvirt.client import Libvirt
 from kvmha.stack.vms.libvirt.paused import by_io_error, io_causes
 
 COROSYNC_CONF = Path("/etc/corosync/corosync.conf")
@@ -80,7 +79,7 @@ def await_transitions(look: Look, seconds: float) -> None:
 
 def hypervisor(look: Look) -> Hypervisor:
     """Ask libvirt for all domains at once."""
-    domains = Libvirt(look.runner, look.here.uri).domains(traffic=look.usage).values()
+    domains = look.domains().values()
     unheard = {vm.name for vm in look.spec.vms if vm.heartbeat != "serial" and not look.usage}
     io_paused = by_io_error() if any(it.state == "paused" for it in domains) else ()
     return Hypervisor(

@@ -22,7 +22,7 @@ def serial(look: Look) -> Serial:
 def restarts(look: Look) -> Restarts:
     """Return the changes that each running VM gets at its next start, from its stored XML."""
     spec = look.here.cluster if look.planned else look.spec  # a VM's plan can depend on the others
-    return Restarts(definition.pending(look.runner, spec, planned=look.planned))
+    return Restarts(definition.pending(look.runner, spec, look.domains(), planned=look.planned))
 
 
 def labels(look: Look) -> Labels:

@@ -39,7 +39,7 @@ def report(minion: Minion, aspects: frozenset[Aspect], seconds: float, all_drift
             here = minion.as_node()
             vms = tuple(vm.name for vm in here.cluster.vms if crm.resources.get(vm.resource))
             if vms:
-                return Report(node, migration.offer(here, Question(vms, compares_disks=True)))
+                return Report(node, migration.offer(here, Question(vms, is_for_failover=True)))
     return Report(node)
 
 

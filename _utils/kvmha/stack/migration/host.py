@@ -42,7 +42,8 @@ FIRMWARE = {
 class Host:
     """Queries this host's capabilities, and caches the results.
 
-    The cache never expires, so create a new instance for each request from the master.
+    The cache never expires, so create a new instance for each request from the master. Unless it
+    ``lists_features``, no CPU model is expanded, which saves a program for each.
     """
 
     def __init__(self, runner: Runner, uri: str = SYSTEM) -> None:
@@ -50,6 +51,7 @@ class Host:
         self._runner = runner
         self._printed: dict[tuple[str | None, ...], str | KvmhaError] = {}
         self._active: dict[str, set[str]] = {}
+        self.lists_features = True
 
     def fit(self, needs: Needs, *, once_running: bool = False) -> Fit:
         """Check which of a domain's ``needs`` (disks, bridges, CPU and so on) this host meets.
@@ -84,15 +86,24 @@ class Host:
     def cpu(self, virttype: str) -> HostCpu | Unknown:
         """Return the CPU that the hypervisor ``virttype`` offers."""
         try:
-            cpus = domain_needs.cpus(self.virsh("domcapabilities", f"--virttype={virttype}"))
+            cpus = self._cpus(virttype)
         except KvmhaError as error:
             return Unknown(str(error))
         return HostCpu(cpus.models, cpus.known, cpus.host.model, self.features(cpus.host))
 
+    def gives_cpu(self, needs: Needs) -> bool:
+        """Return True if the CPU of a starting domain can be had, whatever its model's features."""
+        if needs.cpu.mode != "custom":
+            return True
+        try:
+            return not needs.cpu.requires and needs.cpu.model in self._cpus(needs.virttype).models
+        except KvmhaError:
+            return False
+
     def features(self, cpu: Cpu) -> tuple[str, ...]:
         """Return all features of ``cpu``; only the explicit ones if libvirt lacks the model."""
         features = set(cpu.requires)
-        if cpu.model:
+        if cpu.model and self.lists_features:
             model = xml_text.text_of(E.cpu(E.arch("x86_64"), E.model(cpu.model)))
             try:
                 text = self.virsh("cpu-baseline", "--features", "/dev/stdin", stdin=model)
@@ -134,6 +145,9 @@ class Host:
         with suppress(KvmhaError):
             outputs = self.libvirt.run_batch(commands, timeout=_TIMEOUT)
             self._printed |= zip(((*words, None) for words in commands), outputs, strict=True)
+
+    def _cpus(self, virttype: str) -> domain_needs.Cpus:
+        return domain_needs.cpus(self.virsh("domcapabilities", f"--virttype={virttype}"))
 
     def _run(self, *argv: str) -> str:
         return self._cached(argv, lambda: self._runner.run(argv, timeout=_TIMEOUT).stdout)

@@ -20,6 +20,9 @@ class Question:
     It describes those of the domains ``live`` that it runs, and tries to reach ``targets``.
     With ``probes_storage``, a filesystem that hangs is an error. A host that ``may_be_bare`` need
     not have libvirt yet.
+
+    A question that ``is_for_failover`` is only about starts: the node also compares the disks of
+    the ``vms`` that it runs with their XML files, and lists CPU features only if they could matter.
     """
 
     vms: tuple[str, ...] = ()
@@ -28,7 +31,7 @@ class Question:
     needs: Mapping[str, Needs] = field(default_factory=dict)
     probes_storage: bool = False
     may_be_bare: bool = False
-    compares_disks: bool = False  # of those ``vms`` that it runs, with their XML files
+    is_for_failover: bool = False
 
 
 @immutable
@@ -110,7 +113,7 @@ class Offer:
     user_ids: Mapping[str, int] = field(default_factory=dict)  # of qemu and swtpm
     restarting: tuple[str, ...] = ()  # see ``ClusterSpec.restarting_vms``
     is_bare: bool = False
-    other_disks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # ``compares_disks``
+    other_disks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)  # for a failover
     tls: TlsTrust | None = None  # with ``targets``
 
     def answers(self, question: Question) -> bool:

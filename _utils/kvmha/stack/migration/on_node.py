@@ -111,16 +111,17 @@ def _with_domains(free: Offer, host: Host, spec: ClusterSpec, question: Question
     kinds = {it.virttype for name, it in asked if it.cpu.mode or name in question.live}
     cpus = [("domcapabilities", f"--virttype={kind}") for kind in sorted(kinds)]
     active = sorted(path.stem for path in Path(RUNNING).glob("*.xml"))
-    described = {*question.live, *(question.vms if question.compares_disks else ())}
+    described = {*question.live, *(question.vms if question.is_for_failover else ())}
     xmls = [("dumpxml", name) for name in active if name in described]
     host.prefetch([("capabilities",), LIST, *cpus, *xmls])
+    host.lists_features = not (question.is_for_failover and all(map(host.gives_cpu, own.values())))
     domains = running(host, question.live)
     kinds |= {it.fit.needs.virttype for it in domains.values()}
     stored = {name: root for name, (root, why) in read.items() if not why}
     refused = refusals(host.libvirt, stored) if host.uuid() else {}
     return replace(
         free,
-        other_disks=dict(_other_disks(host, spec, vms)) if question.compares_disks else {},
+        other_disks=dict(_other_disks(host, spec, vms)) if question.is_for_failover else {},
         starts={
             name: Start(
                 host.fit(own[name], once_running=name in question.live),

@@ -76,7 +76,8 @@ def failing_failovers(
         if node in names and targets.keys() <= it.starts.keys()
     }
     if rest := [node for node in names if node not in offers]:
-        offers |= nodes.try_each(rest, on_node.offer, Question(tuple(targets), compares_disks=True))
+        question = Question(tuple(targets), is_for_failover=True)
+        offers |= nodes.try_each(rest, on_node.offer, question)
     stranded = (
         Problem(vm, f"would not start after a failure, {_text(reasons)}", code="VM_STRANDED")
         for vm, reasons in failing_starts(spec, offers, targets).items()

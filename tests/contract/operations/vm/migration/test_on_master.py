@@ -23,7 +23,7 @@ from kvmha.observing.facts.snapshot import Snapshot
 from kvmha.operations.plans.decisions import Deployment, Move, decisions
 from kvmha.operations.vm.migration import on_master as master_migration
 from kvmha.stack.migration import host as migration_host
-from kvmha.stack.migration import on_node
+from kvmha.stack.migration import on_node, shortages
 from kvmha.stack.migration.host import Host
 from kvmha.stack.migration.offers import Offer, Question
 from kvmha.stack.node_calls import NodeContext
@@ -266,3 +266,23 @@ def test_free_huge_pages_are_given_to_one_vm_only(cluster, monkeypatch, tmp_path
     cluster.differs = {"ha-host2": lambda facts: facts.update(memory=1)}
     assert cluster.row() == ["ok", "ok", "ok"]
     assert "needs 32MiB in huge pages of 2MiB, but 28" in cluster.reasons(TO_SECOND, TO_SECOND)
+
+
+@pytest.mark.parametrize(
+    ("cpu", "is_listed"),
+    [
+        (NAMED, False),
+        ("<cpu mode='host-model'/>", False),
+        (NAMED.replace("Nehalem", "Skylake-Server"), True),
+        (NAMED.replace("</cpu>", "<feature policy='require' name='aes'/></cpu>"), True),
+    ],
+)
+def test_for_a_failover_features_are_listed_only_if_the_model_does_not_decide(
+    cluster, cpu, is_listed
+):
+    cluster.write(cpu)
+    questions = (Question(("web1",), is_for_failover=it) for it in (True, False))
+    brief, whole = (cluster.answer("ha-host2", it) for it in questions)
+    assert (brief.cpus == whole.cpus) is is_listed
+    verdicts = [[*shortages.cpu_at_start(it.starts["web1"].fit, it, [it])] for it in (brief, whole)]
+    assert verdicts[0] == verdicts[1] and bool(verdicts[0]) is ("Skylake" in cpu)

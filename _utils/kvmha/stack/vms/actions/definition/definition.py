@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from pathlib import Path
@@ -47,20 +48,26 @@ from kvmha.stack.vms.files import (
 from kvmha.stack.vms.files.tasks import tasks
 from kvmha.stack.vms.files.tasks.lock import unless_busy
 from kvmha.stack.vms.files.tasks.record import INSTALLATION
-from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.client import Domain, Libvirt
 
 _Planned = tuple[Plan, domain.Observed, tuple[domain_live.LiveChange, ...]]
 
 
 def pending(
-    runner: Runner, cluster: ClusterSpec, *, planned: bool = False
+    runner: Runner,
+    cluster: ClusterSpec,
+    domains: Mapping[str, Domain] | None = None,
+    *,
+    planned: bool = False,
 ) -> dict[str, tuple[str, ...]]:
     """Return the XML changes that wait for a restart, for each VM that runs on this node.
 
-    With ``planned``, compare with the XML that a deployment would write, not the stored one. Raises
-    KvmhaError if a VM's filesystem does not respond.
+    ``domains`` are libvirt's, if already listed. With ``planned``, compare with the XML that a
+    deployment would write, not the stored one. Raises KvmhaError if a filesystem does not respond.
     """
-    compared = live_changes.compare_all(Libvirt(runner), cluster, planned=planned)
+    libvirt = Libvirt(runner)
+    vms = live_changes.running(libvirt.domains() if domains is None else domains, cluster)
+    compared = live_changes.compare_all(libvirt, cluster, vms, planned=planned)
     listed = {vm: tuple(it.text() for it in live.outstanding) for vm, live in compared.items()}
     return {name: changes for name, changes in listed.items() if changes}
 

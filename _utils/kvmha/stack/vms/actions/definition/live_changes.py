@@ -27,15 +27,15 @@ from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain.live import ATTACH, DETACH, SET_VCPUS, Live, LiveChange, live, record
 from kvmha.stack.vms.files import places, vm_disks
 from kvmha.stack.vms.files.tasks.lock import is_blocked
-from kvmha.stack.vms.libvirt.client import Libvirt
+from kvmha.stack.vms.libvirt.client import Domain, Libvirt
 
 RELEASE_SECONDS = 30  # for a guest to release an unplugged device
 WRITE_SECONDS = 120  # for the highstate of another node to write a VM's XML
 
 
-def running(libvirt: Libvirt, cluster: ClusterSpec) -> list[Vm]:
-    """Return the VMs of the pillar that run here."""
-    active = {item.name for item in libvirt.domains().values() if item.active}
+def running(domains: Mapping[str, Domain], cluster: ClusterSpec) -> list[Vm]:
+    """Return the VMs of the pillar that run among the ``domains`` of this host."""
+    active = {item.name for item in domains.values() if item.active}
     return [vm for vm in cluster.vms if vm.name in active]
 
 
@@ -55,9 +55,10 @@ def compare(
     )
 
 
-def compare_all(libvirt: Libvirt, cluster: ClusterSpec, *, planned: bool) -> dict[str, Live]:
-    """Compare each running VM of this node with its domain XML, in only two calls of virsh."""
-    vms = running(libvirt, cluster)
+def compare_all(
+    libvirt: Libvirt, cluster: ClusterSpec, vms: Sequence[Vm], *, planned: bool
+) -> dict[str, Live]:
+    """Compare each of the running ``vms`` with its domain XML, in one call of virsh."""
     texts = libvirt.xmls([vm.name for vm in vms])
     return {
         vm.name: compare(libvirt, cluster, vm, planned=planned, xml=texts[vm.name]) for vm in vms
@@ -139,7 +140,7 @@ def _is_released(libvirt: Libvirt, name: str, step: LiveChange) -> bool:
 
 
 def _planned(libvirt: Libvirt, cluster: ClusterSpec) -> Iterator[tuple[Vm, Live]]:
-    vms, texts = running(libvirt, cluster), {}
+    vms, texts = running(libvirt.domains(), cluster), {}
     with suppress(KvmhaError):  # a VM has just stopped: query each one separately
         texts = libvirt.xmls([vm.name for vm in vms])
     for vm in vms:
