@@ -20,10 +20,10 @@ from kvmha.core.values import SECOND
 from kvmha.core.wait import eventually
 from kvmha.jobs import progress
 from kvmha.jobs.run_record import Run, run_of
-from kvmha.jobs.salt_adapter import commands, members, pki
+from kvmha.jobs.salt_adapter import commands, compilation, members, pki
 from kvmha.jobs.salt_adapter.master_pillar import own_pillar
 from kvmha.jobs.salt_adapter.modules import guard
-from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT, compiled, pillar_of_node
+from kvmha.jobs.salt_adapter.node_pillar import DOCUMENT, pillar_of_node
 from kvmha.jobs.salt_adapter.world import SaltWorld, World
 from kvmha.model.cluster import ClusterSpec
 from kvmha.stack.corosync import authkey
@@ -91,12 +91,8 @@ class Master:
         The cluster definition may come from a node's pillar (see ``pillar_of_node``), unless the
         caller has passed one (``is_given``).
         """
-        import salt.loader  # noqa: PLC0415 - the library loads without Salt
-
-        # A master's options lack this default, and each of its addresses would be looked up in DNS.
-        own = {**opts, "grains": salt.loader.grains({"enable_fqdns_grains": False, **opts})}
-        compile_pillar = functools.partial(compiled, own)
-        pillar = compile_pillar(own["id"])
+        own, pillar = compilation.of_master(opts)
+        compile_pillar = functools.partial(compilation.compiled, own)
         source = ""
         if not is_given:
             folder = Path(own["conf_file"]).parent

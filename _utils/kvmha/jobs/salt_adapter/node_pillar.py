@@ -14,6 +14,7 @@ from typing import Any
 from kvmha.core.errors import KvmhaError
 from kvmha.core.values import is_file_name
 from kvmha.jobs.salt_adapter import members
+from kvmha.jobs.salt_adapter.compilation import compiled, with_grains
 from kvmha.jobs.salt_adapter.log import without_excerpts
 
 # An orchestration gets the document in this key: Salt would merge ``kvmha`` with the master's own.
@@ -21,31 +22,9 @@ DOCUMENT = "kvmha_document"
 _Compile = Callable[[str], Mapping[str, Any]]
 
 
-def compiled(
-    opts: Mapping[str, Any], minion: str, *, is_fresh: bool = True, is_stored: bool = True
-) -> dict[str, Any]:
-    """Return the pillar that the master has for ``minion``, which may be the master itself.
-
-    With ``pillar_cache``, a fresh one replaces the cached one, which orchestrations read. Salt 3008
-    also writes it to ``minion_data_cache``. Without ``is_stored``, neither cache is used.
-    """
-    import salt.pillar  # noqa: PLC0415 - the library loads without Salt
-    from salt.utils.minions import get_minion_data  # noqa: PLC0415
-
-    grains = opts["grains"] if minion == opts["id"] else get_minion_data(minion, opts)[1] or {}
-    if not is_stored:
-        opts = {**opts, "pillar_cache": False, "minion_data_cache": False}
-    environment = {"saltenv": opts["saltenv"], "pillarenv": opts.get("pillarenv")}
-    is_cleaned = is_fresh and bool(opts.get("pillar_cache"))
-    compiler = salt.pillar.get_pillar(opts, grains, minion, clean_cache=is_cleaned, **environment)
-    return dict(compiler.compile_pillar())
-
-
 def rendered_in_memory(opts: Mapping[str, Any], minion: str) -> tuple[str, Mapping[str, Any]]:
     """Return the name and content of the pillar of a deployment, kept out of caches and logs."""
-    import salt.loader  # noqa: PLC0415
-
-    own = {**opts, "grains": salt.loader.grains({"enable_fqdns_grains": False, **opts})}
+    own = with_grains(opts)
     render = functools.cache(functools.partial(compiled, own, is_stored=False))
     owner = minion if is_file_name(minion) else own["id"]
     with without_excerpts():

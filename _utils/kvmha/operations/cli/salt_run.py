@@ -9,7 +9,7 @@ import signal
 import sys
 import termios
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from importlib import import_module
 from importlib.util import find_spec
 from typing import Any
@@ -19,8 +19,11 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.memo import seldom_collected
 from kvmha.core.salt_commands import as_typed, fetch_modules
 from kvmha.jobs import attendant
+from kvmha.jobs.salt_adapter import compilation
 from kvmha.operations.cli import completion
 from kvmha.operations.cli.arguments import is_on_terminal
+
+_WITHOUT_MASTER = ("kvmha.schema", "kvmha.validate_pillar")  # a check leaves no pillar in a cache
 
 
 def run(words: Sequence[str], options: argparse.Namespace) -> None:
@@ -45,11 +48,12 @@ def look(words: Sequence[str], options: argparse.Namespace) -> None:
 
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # watch restores its terminal
         opts = configuration()
-        runners = runner(opts, utils=utils(opts), context={})
-        if opts["fun"] not in runners:
-            raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
-        args, kwargs = parse_input(opts["arg"], condition=False, no_parse=opts.get("no_parse"))
-        answer = runners[opts["fun"]](*args, **kwargs)
+        with nullcontext() if opts["fun"] in _WITHOUT_MASTER else compilation.ahead(opts):
+            runners = runner(opts, utils=utils(opts), context={})
+            if opts["fun"] not in runners:
+                raise KvmhaError("Salt has not run kvmha", hint=fetch_modules(on_master=True))
+            args, kwargs = parse_input(opts["arg"], condition=False, no_parse=opts.get("no_parse"))
+            answer = runners[opts["fun"]](*args, **kwargs)
         form = answer if isinstance(answer, dict) else {}
         _end(opts, answer, form.get("retcode", 0), form.get("outputter"))
 
