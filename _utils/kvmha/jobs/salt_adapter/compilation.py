@@ -6,6 +6,7 @@ import os
 import signal
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
+from importlib import import_module
 from multiprocessing.connection import Connection, Pipe
 from typing import Any
 
@@ -45,6 +46,7 @@ def with_grains(opts: Mapping[str, Any]) -> dict[str, Any]:
 def of_master(opts: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
     """Return ``with_grains(opts)``, and the master's own pillar."""
     if _ahead:
+        import_module("salt.minion")  # Salt's client needs it next, and the fork is still at work
         with suppress(EOFError):  # the fork has failed; the same error is then raised here
             grains, pillar = _ahead.pop().recv()
             return {**opts, "grains": grains}, pillar
