@@ -8,7 +8,7 @@ import shutil
 import socket
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 
 from lxml.builder import E
@@ -37,6 +37,7 @@ FIRMWARE = {
     "UEFI": "os/enum[@name='firmware'][value='efi']",
     "Secure Boot": "os/loader/enum[@name='secure'][value='yes']",
 }
+_cpus_in = lru_cache(maxsize=2)(domain_needs.cpus)
 
 
 class Host:
@@ -147,7 +148,7 @@ class Host:
             self._printed |= zip(((*words, None) for words in commands), outputs, strict=True)
 
     def _cpus(self, virttype: str) -> domain_needs.Cpus:
-        return domain_needs.cpus(self.virsh("domcapabilities", f"--virttype={virttype}"))
+        return _cpus_in(self.virsh("domcapabilities", f"--virttype={virttype}"))
 
     def _run(self, *argv: str) -> str:
         return self._cached(argv, lambda: self._runner.run(argv, timeout=_TIMEOUT).stdout)
