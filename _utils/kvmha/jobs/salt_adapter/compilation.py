@@ -10,6 +10,7 @@ from importlib import import_module
 from multiprocessing.connection import Connection, Pipe
 from typing import Any
 
+from kvmha.core.memo import seldom_collected
 from kvmha.jobs.salt_adapter.log import keep_quiet
 
 _ahead: list[Connection] = []  # has the one result of ``ahead``, until that is taken
@@ -29,6 +30,8 @@ def compiled(
     grains = opts["grains"] if minion == opts["id"] else get_minion_data(minion, opts)[1] or {}
     if not is_stored:
         opts = {**opts, "pillar_cache": False, "minion_data_cache": False}
+    if not {"git", "gitfs"} & {*opts.get("fileserver_backend", ())}:
+        opts = {**opts, "disable_fileservers": ["gitfs"]}  # or Salt 3008 imports GitPython
     environment = {"saltenv": opts["saltenv"], "pillarenv": opts.get("pillarenv")}
     is_cleaned = is_fresh and bool(opts.get("pillar_cache"))
     compiler = salt.pillar.get_pillar(opts, grains, minion, clean_cache=is_cleaned, **environment)
@@ -46,7 +49,6 @@ def with_grains(opts: Mapping[str, Any]) -> dict[str, Any]:
 def of_master(opts: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
     """Return ``with_grains(opts)``, and the master's own pillar."""
     if _ahead:
-        import_module("salt.minion")  # Salt's client needs it next, and the fork is still at work
         with suppress(EOFError):  # the fork has failed; the same error is then raised here
             grains, pillar = _ahead.pop().recv()
             return {**opts, "grains": grains}, pillar
@@ -61,6 +63,8 @@ def ahead(opts: Mapping[str, Any]) -> Iterator[None]:
     That is only for commands that look. One that changes VMs must notice each edit of their files
     from before the compilation on: see ``with_current_pillar``.
     """
+    with seldom_collected():
+        import_module("salt.minion")  # both processes need it
     reader, writer = Pipe(duplex=False)
     if not (child := os.fork()):
         try:
