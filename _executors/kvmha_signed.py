@@ -73,14 +73,7 @@ def sign(opts, *content):
     """Return the signature of this minion for ``content``, which is data that JSON can hold."""
     algorithm = opts.get("signing_algorithm", "")
     path = "{}/minion.pem".format(opts["pki_dir"])
-    message = _message(opts["id"], content)
-    if hasattr(crypt.PrivateKey, "from_file") and hasattr(crypt, "get_rsa_key"):
-        # In Salt 3008, sign_message bypasses this cache, and checks the key again for each job.
-        key = crypt.PrivateKey.__new__(crypt.PrivateKey)
-        key.key = crypt.get_rsa_key(path, None)
-        signature = key.sign(message, **_options(algorithm))
-    else:
-        signature = crypt.sign_message(path, message, **_options(algorithm))
+    signature = crypt.sign_message(path, _message(opts["id"], content), **_options(algorithm))
     return "{}:{}".format(algorithm, base64.b64encode(signature).decode())
 
 

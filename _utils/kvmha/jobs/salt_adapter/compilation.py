@@ -81,5 +81,5 @@ def ahead(opts: Mapping[str, Any]) -> Iterator[None]:
     finally:
         _ahead.clear()
         reader.close()
-        os.kill(child, signal.SIGKILL)
+        os.kill(child, signal.SIGTERM)  # unlike SIGKILL, it lets git_pillar remove its locks
         os.waitpid(child, 0)

@@ -11,7 +11,6 @@ from typing import Any
 from kvmha.core import fingerprint
 from kvmha.core.errors import KvmhaError
 from kvmha.jobs.salt_adapter.seal import Keys
-from kvmha.jobs.salt_adapter.signatures import signer
 
 _FOR_JOBS = re.compile(
     r"/(on_node|node_plan|step_context|caller|validate)\.py$|/(readers|handlers)/"
@@ -19,11 +18,10 @@ _FOR_JOBS = re.compile(
 
 
 def prepare(opts: Mapping[str, Any]) -> None:
-    """Import the modules that jobs use most, and fill the caches that cannot become stale."""
+    """Import the modules that jobs use most, and fill two caches that cannot become stale."""
     for path in filter(_FOR_JOBS.search, fingerprint.sources()):
         name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
         import_module(f"kvmha.{name}")
     fingerprint.fingerprint()
     with suppress(KvmhaError):  # a new minion has no key of the master yet
         Keys.with_master(opts)
-        signer(opts)()
