@@ -273,7 +273,7 @@ def test_free_huge_pages_are_given_to_one_vm_only(cluster, monkeypatch, tmp_path
     [
         (NAMED, False),
         ("<cpu mode='host-model'/>", False),
-        (NAMED.replace("Nehalem", "Skylake-Server"), True),
+        ("<cpu mode='custom' check='partial'><model>Skylake-Server</model></cpu>", True),
         (NAMED.replace("</cpu>", "<feature policy='require' name='aes'/></cpu>"), True),
     ],
 )
