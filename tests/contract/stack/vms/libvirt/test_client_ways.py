@@ -255,12 +255,11 @@ def test_one_virsh_reads_the_xml_of_many_domains_and_hides_no_error(tmp_path):
         libvirt.xmls(["web1", "gone", "db1"])
 
 
-def test_a_plan_of_live_changes_starts_no_program_for_each_vm(tmp_path, monkeypatch):
+def test_a_plan_of_live_changes_starts_no_program_for_each_vm(tmp_path):
     deploy(data := document(3, str(tmp_path)), tmp_path / "cib.xml")
     spec = load(data)
     domains = (DOMAIN.format(name=vm.name).replace("qemu", "test") for vm in spec.vms)
     (tmp_path / "host.xml").write_text(f"<node>{''.join(domains)}</node>".replace("x86_64", "i686"))
     libvirt = Libvirt(runner := Runner(), f"test://{tmp_path}/host.xml", VIRSH)
-    monkeypatch.setattr(live_changes, "running", lambda *_: spec.vms)
     assert len(live_changes.plan(libvirt, spec).pending) == 3
-    assert runner.started == 1
+    assert runner.started == 2  # one lists the domains, and one prints all their XML
