@@ -13,7 +13,6 @@ import re
 import shutil
 import threading
 import time
-from functools import partialmethod
 from pathlib import Path
 
 import pytest
@@ -28,10 +27,9 @@ from kvmha.stack.host import host
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
 from kvmha.stack.vms.actions import running_disks
-from kvmha.stack.vms.actions.definition import definition, live_changes, offers
+from kvmha.stack.vms.actions.definition import definition, live_changes
 from kvmha.stack.vms.domain import format as domain_format
 from kvmha.stack.vms.domain.live import live
-from kvmha.stack.vms.libvirt.blocks import Blocks
 from kvmha.stack.vms.libvirt.client import VIRSH, Libvirt
 from lab import guest, linux_guest
 from tests.contract.stack.vms.actions.test_running_disks import Dying
@@ -155,10 +153,9 @@ def started(example, changed, tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch, private(folder, QEMU_CONF, network) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
         patch.setattr(answers, "before_reading", lambda *_: None)
-        patch.setattr(offers, "SYSTEM", uri)
         patch.setattr(running_disks, "any_runs", lambda _: True)
-        patch.setattr(Libvirt, "__init__", partialmethod(Libvirt.__init__, uri=uri, backend=VIRSH))
-        patch.setattr(Blocks, "__init__", partialmethod(Blocks.__init__, uri=uri))
+        connect = Libvirt.__init__
+        patch.setattr(Libvirt, "__init__", lambda it, runner, *_: connect(it, runner, uri, VIRSH))
         node = Node(folder, uri, changed(example("lab"), keys | {"vms": vms}))
         for name in ("vmstore", "fast"):
             (folder / name).mkdir()
