@@ -29,7 +29,7 @@ License:        Apache-2.0
 Source:         kvmha-%{version}.tar.gz
 BuildArch:      noarch
 AutoReqProv:    no
-Requires:       salt-master
+Requires:       salt-master >= 3006
 
 %description
 A formula with a form that takes KVM hosts on a SAN to a cluster that keeps their virtual machines

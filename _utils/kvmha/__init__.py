@@ -2,7 +2,7 @@
 
 import sys
 
-__version__ = "1.2.0"
+__version__ = "1.3.0"
 
 if sys.version_info < (3, 10):  # noqa: UP036
     # Salt passes over an ImportError quietly; the syntax of the other files would fill its log.

@@ -120,7 +120,13 @@ def of_the_master(samples):
         ABSENT: Absent(("ha-host2",)),
         "names.json": Names(("web1",), ("ha-host1",), ("ha-host1",)),
         acceptance.FILE: acceptance.AcceptanceRecord(
-            "alpha", "pillar:1", "1.2.0", TIME, (check,), maintenance="ha-host2", audits=audits
+            "alpha",
+            "pillar:1",
+            kvmha.__version__,
+            TIME,
+            (check,),
+            maintenance="ha-host2",
+            audits=audits,
         ),
     }
     for name, record in kept.items():
