@@ -23,6 +23,7 @@ from benchmarks import (
     failover,
     hundred,
     lab,
+    lists,
     migration,
     nas,
     page,
@@ -50,7 +51,7 @@ def main() -> int:
     known = {"agent": _agent, "cib": _cib, "vms": _vms, "lab": _lab, "bootstrap": _bootstrap}
     known |= {"backup": _backup, "commands": _commands, "nas": _nas, "snapshot": _snapshot}
     known |= {"adopt": _adopt, "hundred": _hundred, "release": _release, "migration": _migration}
-    known |= {"failover": _failover, "verbs": _verbs, "page": _page}
+    known |= {"failover": _failover, "verbs": _verbs, "page": _page, "lists": _lists}
     return known[args.command](args)
 
 
@@ -65,6 +66,13 @@ def _failover(args: argparse.Namespace) -> int:
     results = failover.Measured()
     return _measured(
         args, results, lambda: failover.measure(results, args.runs, _say), failover.text
+    )
+
+
+def _lists(args: argparse.Namespace) -> int:
+    results = lists.Measured()
+    return _measured(
+        args, results, lambda: lists.measure(results, args.backups, args.runs, _say), lists.text
     )
 
 
@@ -208,17 +216,11 @@ def _parse_arguments() -> argparse.Namespace:
     lab_parser = names.add_parser("lab", help="failover and provisioning on a cluster in the lab")
     lab_parser.add_argument("--runs", type=int, default=5, help="runs of which the median is taken")
     lab_parser.add_argument("--new-vm-in", metavar="LAB", help="only add VMs to this deployed lab")
-    failover_parser = names.add_parser("failover", help="the fast failover, beside SBD")
-    failover_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     vms_parser = names.add_parser("vms", help="plan a cluster with many VMs")
     vms_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     vms_parser.add_argument(
         "--sizes", type=_numbers, default=(30, 300, 3000), help="numbers of VMs"
     )
-    bootstrap_parser = names.add_parser("bootstrap", help="build a cluster, beside crmsh")
-    bootstrap_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
-    agent_parser = names.add_parser("agent", help="the VM's resource agent, beside virsh")
-    agent_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
     backup_parser = names.add_parser("backup", help="back up a VM, beside other tools")
     backup_parser.add_argument("--sizes", type=_numbers, default=(512, 4096), help="MiB of data")
     backup_parser.add_argument("--runs", type=int, default=3, help="runs for the median")
@@ -237,8 +239,17 @@ def _parse_arguments() -> argparse.Namespace:
     page_parser = names.add_parser("page", help="the page's first picture, beside Cockpit's own")
     page_parser.add_argument("--sizes", type=_numbers, default=(3, 300), help="numbers of VMs")
     page_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
-    daily = names.add_parser("commands", help="the daily commands for a VM, beside Pacemaker alone")
-    daily.add_argument("--runs", type=int, default=5, help="runs for the median")
+    lists_parser = names.add_parser("lists", help="a full history and many backups, on a node")
+    lists_parser.add_argument("--backups", type=int, default=5000, help="among 100 VMs")
+    lists_parser.add_argument("--runs", type=int, default=5, help="runs for the median")
+    for name, text in (
+        ("failover", "the fast failover, beside SBD"),
+        ("bootstrap", "build a cluster, beside crmsh"),
+        ("agent", "the VM's resource agent, beside virsh"),
+        ("commands", "the daily commands for a VM, beside Pacemaker alone"),
+    ):
+        plain = names.add_parser(name, help=text)
+        plain.add_argument("--runs", type=int, default=5, help="runs for the median")
     earlier = names.add_parser("release", help="the daily commands, beside an earlier release")
     earlier.add_argument("commit", help="the release's commit, such as 984f7f85")
     earlier.add_argument("--runs", type=int, default=5, help="runs for the median")

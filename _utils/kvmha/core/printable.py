@@ -23,7 +23,7 @@ def text(raw: str) -> str:
 
 def line(raw: str) -> str:
     """Escape ``raw`` and join its lines, so that a node cannot inject lines into the output."""
-    return text(" ".join(raw.splitlines()))
+    return raw if raw.isprintable() else text(" ".join(raw.splitlines()))
 
 
 def short(raw: str, most: int = 100) -> str:

@@ -97,7 +97,7 @@ def _content(kind: type, text: str, path: object) -> Any:
     if dataclasses.is_dataclass(kind):
         if "version" in data.keys():  # noqa: SIM118 - only a mapping will do
             raise ValueError("its version is not an integer")
-        if not data.keys() & {field.name for field in dataclasses.fields(kind)}:
+        if data.keys().isdisjoint(kind.__dataclass_fields__):
             raise ValueError("it has none of the expected keys")
     return data
 

@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import dataclasses
-import functools
 import types
 import typing
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from datetime import timedelta
 from enum import Enum, EnumMeta
+from functools import cache, partial
 from typing import Any, TypeVar
 
 from kvmha.core import printable
 from kvmha.core.unknown import Unknown
 
 T = TypeVar("T")
+_Loader = Callable[[Any], Any]
 _SCALARS: dict[Any, tuple[type, ...]] = {
     str: (str,),
     int: (int, float),
@@ -65,15 +66,15 @@ def from_dict(cls: type[T], data: Any, **parsed: Any) -> T:
     """
     if hasattr(cls, "has_own_form"):
         return typing.cast(T, typing.cast(Any, cls).from_dict(data))
-    hints = _hints(typing.cast(Any, cls))
-    known = hints.keys() - parsed.keys()
-    values = {key: load(hints[key], item) for key, item in data.items() if key in known} | parsed
+    loaders = _loaders(typing.cast(Any, cls))
+    known = loaders.keys() - parsed.keys() if parsed else loaders
+    values = {key: loaders[key](item) for key, item in data.items() if key in known} | parsed
     if missing := _required(typing.cast(Any, cls)) - values.keys():
         raise TypeError(f"missing keys: {', '.join(sorted(missing))}")
     return cls(**values)
 
 
-@functools.cache
+@cache
 def _required(cls: Any) -> frozenset[str]:
     return frozenset(
         field.name
@@ -82,10 +83,11 @@ def _required(cls: Any) -> frozenset[str]:
     )
 
 
-@functools.cache
-def _hints(cls: Any) -> dict[str, Any]:
+@cache
+def _loaders(cls: Any) -> dict[str, _Loader]:
+    """Reading an annotation takes far longer than converting a value, so it is done once."""
     hints = typing.get_type_hints(cls)
-    return {field.name: hints[field.name] for field in dataclasses.fields(cls)}
+    return {field.name: _loader(hints[field.name]) for field in dataclasses.fields(cls)}
 
 
 def load(hint: Any, value: Any) -> Any:
@@ -93,46 +95,68 @@ def load(hint: Any, value: Any) -> Any:
 
     In a dataclass that sets ``has_single_lines``, all strings lose their line breaks.
     """
+    return _loader(hint)(value)
+
+
+def _loader(hint: Any) -> _Loader:
     if hint in _SCALARS:
-        if not isinstance(value, _SCALARS[hint]):
-            raise TypeError(f"{value!r} is not of type {hint.__name__}")
-        return value
-    if hint is timedelta:
-        value = load(int, value) * _MILLISECOND
+        return partial(_scalar, hint)
+    if isinstance(hint, type) and dataclasses.is_dataclass(hint):
+        return partial(_single_lines if hasattr(hint, "has_single_lines") else from_dict, hint)
     origin, args = typing.get_origin(hint), typing.get_args(hint)
     if origin in (typing.Union, types.UnionType):
-        return _one_of(args, value)
+        others = (it for it in args if it not in (types.NoneType, Unknown))
+        return partial(_one_of, args, _loader(next(others, Unknown)))
     if origin is tuple or origin in _LISTS:
-        return _items(origin, args, value)
+        is_fixed = origin is tuple and args[-1] is not Ellipsis
+        return partial(
+            _items, None if is_fixed else _LISTS.get(origin, tuple), [*map(_loader, args)]
+        )
     if origin is Mapping or origin is dict or hint is Mapping:
         keys, items = args or (Any, Any)
-        return {
-            keys(key) if isinstance(keys, EnumMeta) else key: load(items, item)
-            for key, item in value.items()
-        }
-    if isinstance(hint, type) and dataclasses.is_dataclass(hint):
-        is_cleaned = hasattr(hint, "has_single_lines")
-        return from_dict(hint, printable.data(value, printable.line) if is_cleaned else value)
-    return hint(value) if isinstance(hint, EnumMeta) else value
+        return partial(_mapping, keys if isinstance(keys, EnumMeta) else _same, _loader(items))
+    return _duration if hint is timedelta else hint if isinstance(hint, EnumMeta) else _same
 
 
-def _one_of(hints: tuple[Any, ...], value: Any) -> Any:
+def _same(value: Any) -> Any:
+    return value
+
+
+def _scalar(hint: type, value: Any) -> Any:
+    if not isinstance(value, _SCALARS[hint]):
+        raise TypeError(f"{value!r} is not of type {hint.__name__}")
+    return value
+
+
+def _duration(value: Any) -> Any:
+    return _scalar(int, value) * _MILLISECOND
+
+
+def _single_lines(cls: type, value: Any) -> Any:
+    return from_dict(cls, printable.data(value, printable.line))
+
+
+def _one_of(hints: tuple[Any, ...], first: _Loader, value: Any) -> Any:
     """Convert ``value`` to one of the types in ``hints``, which are the members of a union.
 
     None and a serialized ``Unknown`` are recognized if the union includes them. Any other value is
-    converted to the first of the remaining types.
+    converted to the ``first`` of the remaining types.
     """
     if value is None and types.NoneType in hints:
         return None
     if Unknown in hints and isinstance(value, Mapping) and value.keys() == {_UNKNOWN}:
-        return Unknown(printable.line(load(str, value[_UNKNOWN])))
-    others = (hint for hint in hints if hint not in (types.NoneType, Unknown))
-    return load(next(others, Unknown), value)
+        return Unknown(printable.line(_scalar(str, value[_UNKNOWN])))
+    return first(value)
 
 
-def _items(origin: Any, hints: tuple[Any, ...], value: Any) -> Any:
-    if isinstance(value, (str, Mapping)):
+def _items(kind: type | None, loaders: Sequence[_Loader], value: Any) -> Any:
+    """Without a ``kind`` of collection, the result is a tuple with one item for each loader."""
+    if type(value) is not list and isinstance(value, (str, Mapping)):
         raise TypeError(f"{value!r} is not a list")
-    if origin is tuple and hints[-1] is not Ellipsis:
-        return tuple(load(hint, item) for hint, item in zip(hints, value, strict=True))
-    return _LISTS.get(origin, tuple)(load(hints[0], item) for item in value)
+    if kind:
+        return kind(map(loaders[0], value))
+    return tuple(convert(item) for convert, item in zip(loaders, value, strict=True))
+
+
+def _mapping(keys: _Loader, items: _Loader, value: Any) -> Any:
+    return {keys(key): items(item) for key, item in value.items()}

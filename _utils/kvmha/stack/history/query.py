@@ -51,6 +51,12 @@ class Query:
             raise KvmhaError(text, hint="give an earlier time for since")
         return cls(tuple(vms), first, last)
 
+    @property
+    def words(self) -> list[str]:
+        """For each of ``vms``, a text that each entry about it contains."""
+        parts = (re.split(r"^host:|\[.*\]|[*?]", it) for it in self.vms)
+        return [max(it, key=len) for it in parts]
+
     def select(self, *logs: Sequence[Entry]) -> list[Entry]:
         """Return the matching entries of ``logs``, each once, the oldest first."""
         entries = merged(chain(*logs))

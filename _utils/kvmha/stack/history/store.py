@@ -11,7 +11,7 @@ import os
 import re
 import secrets
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from itertools import chain
@@ -20,7 +20,7 @@ from pathlib import Path
 from kvmha.core import files, records
 from kvmha.core.errors import KvmhaError
 from kvmha.core.immutable import immutable
-from kvmha.stack.history.entry import BEGUN, KILLED, Entry, merged, worth_keeping
+from kvmha.stack.history.entry import BEGUN, COMMAND, KILLED, Entry, merged, worth_keeping
 
 ROOT = Path("/")
 FOLDER = "/var/lib/kvmha/history"
@@ -83,11 +83,19 @@ class Store:
         """Yield at least the entries ``since`` a time, unordered. Damaged lines are skipped."""
         return chain.from_iterable(self.by_log(since))
 
-    def by_log(self, since: float = 0.0) -> Iterator[list[Entry]]:
-        """Yield the ``entries`` of each log in the order of its lines, and then the ``killed``."""
-        for path in self._logs().values():
-            recent = (line for line in _lines(path) if _number(line) >= since * 1e6)
-            yield list(filter(None, map(_entry, recent)))
+    def by_log(self, since: float = 0.0, words: Sequence[str] = ()) -> Iterator[list[Entry]]:
+        """Yield the ``entries`` of each log in the order of its lines, and then the ``killed``.
+
+        Parsing is slow. So with ``words``, a line is skipped unless it has one of them or a VM's
+        former name, or is a command.
+        """
+        logs = [
+            [line for line in _lines(path) if _number(line) >= since * 1e6]
+            for path in self._logs().values()
+        ]
+        wanted = _finder(words, chain(*logs)) if words else None
+        for lines in logs:
+            yield list(filter(None, map(_entry, filter(wanted, lines))))
         yield list(self.killed())
 
     def killed(self) -> Iterator[Entry]:
@@ -204,6 +212,12 @@ def _lines(path: Path, tail: int = 0) -> Iterator[str]:
             stream.seek(start)
             stream.readline()
         yield from filter(_LINE.fullmatch, (it.decode(errors="replace").strip() for it in stream))
+
+
+def _finder(words: Iterable[str], lines: Iterable[str]) -> Callable[[str], object]:
+    renamed = filter(None, map(_entry, (line for line in lines if '"former_names": {"' in line)))
+    former = {name for it in renamed for name in chain(*it.former_names.values())}
+    return re.compile("|".join(map(re.escape, {*words, *former, f'"kind": "{COMMAND}"'}))).search
 
 
 def _last(path: Path) -> int:

@@ -14,7 +14,8 @@ MESSAGES = f"{outbox.FOLDER}/history"  # where earlier releases have kept their 
 
 def read(query: Query, root: Path = outbox.ROOT) -> list[Entry]:
     """Return the entries that match ``query``, the oldest first."""
-    return query.select(*Store.of_host(root).by_log(query.since), converted_events(root))
+    logs = Store.of_host(root).by_log(query.since, query.words)
+    return query.select(*logs, converted_events(root))
 
 
 def converted_events(root: Path) -> list[Entry]:

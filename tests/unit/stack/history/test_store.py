@@ -220,3 +220,20 @@ def test_a_hosts_refusal_is_no_failure(store, tmp_path, monkeypatch):
     monkeypatch.setattr("kvmha.unattended.command.vms.start", refuse)
     assert main(["start-vm", "web1"], Runner(), tmp_path) == 1
     assert [it.outcome for it in store.entries()] == ["begun", "refused"]
+
+
+@pytest.mark.parametrize("word", ["web1", "w?b*", "[vw]eb1", "*", "host:h2", "shop"])
+def test_skipping_lines_loses_no_entry_of_a_query(store, tmp_path, word):
+    store.add(
+        event("first failed", 5, vm="first"),
+        event("second failed", 4, vm="second", former_names={"second": ("first",)}),
+        event("shop failed", 3, vm="shop", former_names={"shop": ("second",)}),
+        event("maintenance", 2, vm="", kind="command", ended=NOW - DAY / 2),
+        event("web1 moved to h2", 1, kind="moved"),
+        event("db1 failed", vm="db1"),
+    )
+    query = Query((word,))
+    assert read(query, tmp_path) == query.select(*store.by_log())
+    assert read(query, tmp_path)
+    parsed = {it.text for log in store.by_log(0, query.words) for it in log}
+    assert ("db1 failed" in parsed) == (word == "*")

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import BinaryIO
 
@@ -130,12 +130,18 @@ def check(
     if domain.is_unfinished(text):  # its error would recommend a command from the backup
         raise own.damaged(_XML, "it describes no domain")
     try:
-        hardware(root := domain.parse(text, where="it"), folder.name, chain[0].disks)
+        _check_domain(text, folder.name, chain[0].disks)
     except KvmhaError as error:
         raise own.damaged(_XML, error.message) from None
     layers = {disk.target: _layers(folder, chain, disk) for disk in chain[0].disks}
-    variables, tpm = (own.variables(root), own.tpm()) if firmware else (b"", {})
+    variables, tpm = (own.variables(domain.parse(text)), own.tpm()) if firmware else (b"", {})
     return Backup(folder, chain[0], text, variables, tpm, layers, lengths)
+
+
+@lru_cache(maxsize=4)
+def _check_domain(text: str, vm: str, disks: tuple[SavedDisk, ...]) -> None:
+    """Most backups of a VM have the same XML, and checking it takes as long as all the rest."""
+    hardware(domain.parse(text, where="it"), vm, disks)
 
 
 def _find(
@@ -296,7 +302,7 @@ class _Folder:
 
     def _opened(self, file: str) -> BinaryIO:
         path = self.path / file
-        if path.resolve() != self.path.parent.resolve() / self.path.name / file:
+        if any(map(Path.is_symlink, (path, *path.parents[: file.count("/") + 1]))):
             raise self.damaged(file, "a symbolic link leads to it")
         try:
             return files.reading(path)
