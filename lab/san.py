@@ -50,6 +50,11 @@ def start(spec: LabSpec) -> subprocess.Popen[bytes]:
     return process
 
 
+def wwid(number: int) -> str:
+    """Return the WWID that tgtd gives a disk."""
+    return f"360000000000000000e0000000001{number:04x}"
+
+
 def grow(spec: LabSpec, number: int, mebibytes: int) -> None:
     """Enlarge an idle disk. tgtd reads the size once, so the disk is away for a moment."""
     files.resize(spec.paths.disk(LUNS[number]), mebibytes * 1024 * 1024)

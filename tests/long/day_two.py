@@ -52,10 +52,15 @@ def edited(story: Story) -> Iterator[dict[str, Any]]:
     path.write_text(json.dumps(pillar))
 
 
-def link(story: Story, network: int | None) -> None:
-    """Put link 1 of all nodes into the ``network`` 56 or 57; None removes it."""
+def add_addresses(story: Story) -> None:
+    """Give all nodes an address in the networks 56 and 57."""
     for number, host in enumerate(story.nodes, 1):
         host.run(_ADDRESSES.format(id=number))
+
+
+def link(story: Story, network: int | None) -> None:
+    """Put link 1 of all nodes into the ``network`` 56 or 57; None removes it."""
+    add_addresses(story)
     with edited(story) as pillar:
         pillar["storage"].setdefault("dlm_protocol", "tcp")  # SCTP would need a stop
         for node in pillar["nodes"]:

@@ -10,7 +10,6 @@ import pytest
 
 from lab import control, saltmaster
 from lab.shell import PATIENCE
-from tests.cluster.drilling import SLOW
 from tests.cluster.story import Story
 from tests.long.test_drills_live import begun
 from tests.support.terminal import Terminal
@@ -29,7 +28,8 @@ def screen(story: Story) -> Iterator[Terminal]:
     known = saltmaster.environment(story.lab.spec).items()
     env = {key: value for key, value in known if os.environ.get(key) != value}
     inside = control.inside(story.lab.paths)
-    argv = [*inside, "salt-run", "-l", "quiet", "kvmha.watch", "interval=1", SLOW]
+    # A look that is given up still runs on the nodes, and eight guests leave them no CPU for two.
+    argv = [*inside, "salt-run", "-l", "quiet", "kvmha.watch", "interval=1", "silent=120"]
     with Terminal(*argv, lines=45, columns=130, env=env) as watch:
         try:
             yield watch

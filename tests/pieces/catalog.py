@@ -112,6 +112,13 @@ FURTHER = (
                deployed=False)),
     Piece("tutorial", "the tutorial as written", live(tutorial=REST),
           replace(_DEMO, release="bookworm", kernel="compiled", booted=False)),
+    Piece("how-tos", "as written: the stock agent, the replacement of a SAN, the small site",
+          live(stock_agent=REST, replace_san=REST),
+          Site(pillars.on_old_san(), iscsi=True, array=("sbd", "vmstore")), then=[
+        Part(live(small_site=REST),
+             Site(pillars.cluster(), mem="1536M", kernel="compiled", bmc=True, iscsi=True,
+                  nas=[NFS] * 3, deployed=False)),
+    ]),
     Piece("first-runs", "first deployments with kills, losses, firewalld, two links; adoptions",
           live(killed=REST), _NEW, then=[
         Part(live(losses=REST), _NEW),

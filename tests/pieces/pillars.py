@@ -221,7 +221,7 @@ def under_selinux() -> Pillar:
 def _san(alias: str) -> Pillar:
     """Return the lab's iSCSI target, whose first disk is ``alias``."""
     target = {"iqn": san.TARGET, "portals": list(san.PORTALS), "user": san.USER, "secret": "san"}
-    disk = {"name": alias, "wwid": "360000000000000000e00000000010001"}
+    disk = {"name": alias, "wwid": san.wwid(1)}
     return {
         "iscsi": {"initiator_prefix": "iqn.2026-11.com.example", "targets": [target]},
         "multipath": {
@@ -236,6 +236,18 @@ def on_iscsi() -> Pillar:
     store = _STORE | {"device": "/dev/mapper/vmstore", "max_nodes": 2}
     storage = _san("vmstore") | {"filesystems": [store]}
     pillar = cluster(2, _DEFAULT_SBD, storage=storage, libvirt=_LIBVIRT, vms=[_linux("web1", 1)])
+    return pillar | {"kvmha_secrets": {"san": san.PASSWORD}}
+
+
+def on_old_san() -> Pillar:
+    """Return GFS2 and SBD on the lab's iSCSI target. Only web2 has its serial log in its folder."""
+    store = _STORE | {"type": "gfs2", "device": "/dev/mapper/vmstore", "max_nodes": 3}
+    storage = _san("vmstore") | {"filesystems": [store]}
+    storage["multipath"]["aliases"].append({"name": "sbd", "wwid": san.wwid(2)})
+    vms = [_linux("web1", 1) | {"heartbeat": "cpu"}, _linux("web2", 2)]
+    vms = [vm | {"migrate": True, "monitor_interval": "60s"} for vm in vms]
+    sbd = _DEFAULT_SBD | {"devices": ["/dev/mapper/sbd"]}
+    pillar = cluster(3, sbd, storage=storage, libvirt=_LIBVIRT, vms=vms, cib=_EAGER)
     return pillar | {"kvmha_secrets": {"san": san.PASSWORD}}
 
 
