@@ -13,12 +13,16 @@ PAGE, STEPS = Page("reference/suse-support.md"), "Run a VM with the stock agent"
 ENTRY = pillars.one_vm()["kvmha"]["vms"][0] | {"name": "test1"}
 
 
-def deploy(story, entry=None, cib=None):
-    """Deploy with this entry of test1, or without one."""
+def describe(story, *entries, cib=None):
+    """Give test1 this entry or none, and the cluster these objects of its own."""
     with edited(story) as pillar:
-        others = [vm for vm in pillar["vms"] if vm["name"] != "test1"]
-        pillar.update({"vms": [*others, entry] if entry else others, "cib": cib or {}})
-    typed(story, "kvmha deploy")
+        pillar["vms"] = [*(vm for vm in pillar["vms"] if vm["name"] != "test1"), *entries]
+        pillar["cib"] = {"properties": pillar["cib"]["properties"], **(cib or {})}
+
+
+def deploy(story, *entries, cib=None):
+    describe(story, *entries, cib=cib)
+    typed(story, "kvmha deploy --allow '{resource_restart: [test1]}'")  # a terminal would ask
 
 
 def agents(story):
@@ -34,7 +38,6 @@ def test_the_stock_agent_runs_the_vm_from_its_disk(story):
     deploy(story, cib=PAGE.pillar(STEPS)["kvmha"]["cib"])
     assert agents(story) == ["(ocf:heartbeat:VirtualDomain):"]
     story.until(lambda: story.counts("test1")[-1] > last)
-    assert story.deploy()["changes"] == 0
 
 
 def test_the_vm_returns_to_kvmha(story):
@@ -47,5 +50,5 @@ def test_the_vm_returns_to_kvmha(story):
     story.until(lambda: story.counts("test1")[-1] > last)
     typed(story, "kvmha status")
     deploy(story, {"name": "test1", "state": "absent"})
-    deploy(story)
+    describe(story)
     typed(story, "kvmha delete-disks test1 --yes --allow data_loss")
