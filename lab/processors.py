@@ -11,6 +11,7 @@ from pathlib import Path
 
 INTERVAL = 1.0  # seconds
 _BUSY = 0.2  # a processor that is idle for less of the time keeps its nodes waiting
+_IDLE = 0.5  # one that is idle for more has room, however many machines rest on it
 
 
 def next_move(places: Mapping[int, int], idle: Mapping[int, float]) -> tuple[int, int] | None:
@@ -21,7 +22,8 @@ def next_move(places: Mapping[int, int], idle: Mapping[int, float]) -> tuple[int
     nodes = Counter(places.values())
     target = min(idle, key=lambda it: (nodes[it], -idle[it]))
     for node, source in places.items():
-        if nodes[source] > max(nodes[target], 1) and idle[source] < _BUSY:
+        has_room = nodes[source] > nodes[target] or idle[target] > _IDLE
+        if has_room and nodes[source] > 1 and idle[source] < _BUSY:
             return node, target
     return None
 

@@ -15,6 +15,8 @@ from tests.support.check_all import check_all
         "two busy neighbours": ({7: 0, 8: 1, 9: 1}, {0: 0.7, 1: 0}, (8, 0)),
         "all busy take turns": ({9: 1, 7: 0, 8: 1}, {0: 0, 1: 0}, (9, 0)),
         "a busy node is alone": ({7: 0, 8: 1, 9: 1}, {0: 0, 1: 0.7}, None),
+        "two rest": ({7: 0, 8: 1, 9: 1, 50: 0}, {0: 0.7, 1: 0}, (8, 0)),
+        "two busy pairs": ({7: 0, 8: 1, 9: 1, 50: 0}, {0: 0, 1: 0}, None),
         "the only node": ({7: 0}, {0: 0, 1: 1}, None),
         "the only processor": ({7: 0, 8: 0}, {0: 0}, None),
     },
