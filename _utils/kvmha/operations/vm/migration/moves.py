@@ -123,7 +123,8 @@ def table(spec: ClusterSpec, offers: Offers, *, is_brief: bool = False) -> list[
     causes = {NO_LABEL: restarting - spec.tpm_vms, _TPM_RESTARTS: restarting & spec.tpm_vms}
     notes = [f"{some(sorted(vms), _MANY)}: {cause}" for cause, vms in causes.items() if vms]
     if not rows:
-        return notes or ["no VM uses live migration (vms[].migrate)"]
+        subject = "no VM of this deployment" if is_brief else "no VM"  # it may be of a few VMs
+        return notes or [f"{subject} uses live migration (vms[].migrate)"]
     nodes = [node.name for node in spec.nodes]
     cells = [["vm", *nodes]]
     lists_all = not is_brief or len(rows) <= _MANY

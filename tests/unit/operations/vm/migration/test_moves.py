@@ -158,3 +158,9 @@ def test_a_brief_table_of_many_vms_has_only_the_obstacles(example, monkeypatch):
     _, row, rest = migration.table(spec, offers, is_brief=True)
     assert row.split()[:2] == ["vm7", "NO"]
     assert rest.startswith("no obstacle for 99 of 100 VMs")
+
+
+def test_a_deployment_of_a_few_vms_says_nothing_about_the_others(example, monkeypatch):
+    monkeypatch.setattr(migration, "matrix", lambda *_: {})
+    (line,) = migration.table(load(example("three_node")), {}, is_brief=True)
+    assert line.startswith("no VM of this deployment uses")
