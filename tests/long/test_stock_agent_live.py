@@ -10,7 +10,7 @@ from tests.pieces import pillars
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence, pytest.mark.disrupts(vms=["test1"])]
 PAGE, STEPS = Page("reference/suse-support.md"), "Run a VM with the stock agent"
-ENTRY = pillars.one_vm()["kvmha"]["vms"][0] | {"name": "test1"}
+ENTRY = pillars.one_vm()["kvmha"]["vms"][0] | {"name": "test1", "stop_timeout": "10s"}
 
 
 def describe(story, *entries, cib=None):
@@ -38,17 +38,16 @@ def test_the_stock_agent_runs_the_vm_from_its_disk(story):
     deploy(story, cib=PAGE.pillar(STEPS)["kvmha"]["cib"])
     assert agents(story) == ["(ocf:heartbeat:VirtualDomain):"]
     story.until(lambda: story.counts("test1")[-1] > last)
+    typed(story, "kvmha status")
 
 
 def test_the_vm_returns_to_kvmha(story):
-    story.nodes[0].run("apt-get update -qq && apt-get install -y -qq crmsh")  # as SUSE's pattern
     PAGE.follow(story, STEPS)
     assert not story.host_of("test1")
     last = story.counts("test1")[-1]
     deploy(story, ENTRY)
     assert agents(story) == ["(ocf:kvmha:VirtualDomain):"]
     story.until(lambda: story.counts("test1")[-1] > last)
-    typed(story, "kvmha status")
     deploy(story, {"name": "test1", "state": "absent"})
     describe(story)
     typed(story, "kvmha delete-disks test1 --yes --allow data_loss")
