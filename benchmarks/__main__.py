@@ -106,7 +106,7 @@ def _commands(args: argparse.Namespace) -> int:
 
 
 def _release(args: argparse.Namespace) -> int:
-    results = release.Measured(args.commit)
+    results = release.Measured(args.commit, args.vms)
     return _measured(args, results, lambda: release.measure(results, args.runs, _say), release.text)
 
 
@@ -250,9 +250,10 @@ def _parse_arguments() -> argparse.Namespace:
     ):
         plain = names.add_parser(name, help=text)
         plain.add_argument("--runs", type=int, default=5, help="runs for the median")
-    earlier = names.add_parser("release", help="the daily commands, beside an earlier release")
-    earlier.add_argument("commit", help="the release's commit, such as 984f7f85")
-    earlier.add_argument("--runs", type=int, default=5, help="runs for the median")
+    earlier = names.add_parser("release", help="each command, beside an earlier release")
+    earlier.add_argument("commit", help="the release's commit, such as 18b8da03")
+    earlier.add_argument("--vms", type=int, default=3, help="number of running VMs")
+    earlier.add_argument("--runs", type=int, default=3, help="runs for the median")
     for name, text in (
         ("hundred", "commands and a failover among many VMs"),
         ("verbs", "create, change, status and plan in pings, among few VMs and many"),

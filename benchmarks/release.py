@@ -1,28 +1,51 @@
-"""The daily commands of an earlier release, and then of this checkout, on one cluster."""
+"""Each command of an earlier release, and then of this checkout, on one cluster."""
 
 from __future__ import annotations
 
+import re
 import tempfile
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from benchmarks.figures import Cell, cells_to_dict, ratio, table
-from benchmarks.hundred import FEW, time_commands
+from benchmarks.hundred import PING, VM
+from lab.model import CHECKOUT
 from tests.cluster.many_vms import ManyVms
 from tests.long.upgrading import deploy_release, upgrade
 from tests.pieces.catalog import MANY_VMS
 
-_VIEWS = ("status", "plan")
+_WAYS = ("kvmha", "salt-run")
+_BACKUPS, _SURE = "/srv/vmstore/.backups", f"confirm={VM} allow=data_loss"
+# In an order that leaves the cluster as it was. {saved} is a backup of the configuration.
+_COMMANDS = (
+    *("status", "plan", "deploy", "drift", f"explain {VM}", "vms", f"console {VM}", "tasks"),
+    *("history", "migration_matrix", "watch count=1", "support path={out}/support.tar.gz"),
+    *("schema", "validate_pillar {pillar}", "drills", "report now=True path={out}/now.html"),
+    *("backup", "backups", "diff {saved}", "unpack {saved} {out}/unpacked"),
+    *(f"move_vm {VM} to={{elsewhere}}", f"stop_vm {VM} confirm={VM}", f"start_vm {VM}"),
+    *(f"restart_vm {VM} confirm={VM}", f"snapshot_vm {VM} one", "snapshots"),
+    *(f"revert_vm {VM} one {_SURE}", f"delete_snapshot {VM} one confirm={VM}"),
+    *(f"backup_vm {VM} full=True", "vm_backups", f"restore_vm {VM} {_SURE}"),
+    *(f"delete_backup {VM} {{backup}} confirm={VM}", f"clone_vm {VM} copy"),
+    *("delete_disks copy confirm=copy allow=data_loss", "take_over test=True"),
+)
+# These would take minutes of Pacemaker's time, so their previews are timed.
+_PREVIEWS = (
+    *("maintenance ha-host1", "patch", "stop", "start", "rotate_key"),
+    *("restore {saved}", "check_filesystem vmstore", "prove_failover", "acceptance_test"),
+    *("drill kill_guest", f"cdrom {VM} eject=True"),
+)
 
 
 @dataclass
 class Measured:
-    """The seconds of each command with the ``release``, and after the upgrade."""
+    """The seconds of each command among ``count`` VMs with the ``release``, and afterwards."""
 
     release: str
+    count: int
     before: dict[str, Cell] = field(default_factory=lambda: defaultdict(Cell))
     after: dict[str, Cell] = field(default_factory=lambda: defaultdict(Cell))
 
@@ -37,26 +60,58 @@ def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
     with MANY_VMS.opened("bench") as story, tempfile.TemporaryDirectory() as folder:
         cluster = ManyVms(story, say)
         deploy_release(story, results.release, Path(folder))
-        cluster.deploy(FEW)
-        _rounds(cluster, results.before, runs)
+        story.nodes[0].run(f"mkdir {_BACKUPS}")
+        cluster.deploy(results.count, vm_backups={"directory": _BACKUPS})
+        for way in _WAYS * runs:
+            _round(cluster, results.before, way, Path(folder))
         upgrade(story, Path(folder))
-        _rounds(cluster, results.after, runs)
+        for way in _WAYS * runs:
+            _round(cluster, results.after, way, CHECKOUT)
 
 
-def _rounds(cluster: ManyVms, cells: dict[str, Cell], runs: int) -> None:
-    """A first round is not counted: it compiles the code."""
-    for counted in (defaultdict(Cell), *[cells] * runs):
-        time_commands(cluster, counted)
+def _round(cluster: ManyVms, cells: dict[str, Cell], way: str, tree: Path) -> None:
+    for name, line in _lines(cluster, way, tree):
         cluster.settle()
-        for name in _VIEWS:
-            counted[name].seconds.append(cluster.run(name).seconds)
+        done, cell = cluster.lab.master.run(line, check=False), cells[f"{way} {name}"]
+        cell.seconds.append(done.seconds)
+        cell.failed |= bool(done.returncode)
+        cluster.note(f"{way} {name}: {done.seconds:.1f} s")
+        if done.returncode:
+            cluster.note(done.stdout + done.stderr)
+
+
+def _lines(cluster: ManyVms, way: str, tree: Path) -> Iterator[tuple[str, str]]:
+    """Yield each command's name and line. Pings in between show the machine's speed."""
+    master = cluster.lab.master
+    values = {
+        "elsewhere": min({*cluster.powered()} - {cluster.hosts()[VM]}),
+        "saved": re.findall(r"\d{4}-\S+Z", cluster.run("backup").stdout)[0],
+        "pillar": cluster.lab.paths.salt / "srv/pillar/kvmha.sls",
+        "out": master.run(["mktemp", "-d", "-p", str(cluster.lab.paths.root)]).stdout.strip(),
+    }
+    previews = (f"{it} allow=resource_restart,cluster_stop test=True" for it in _PREVIEWS)
+    for number, command in enumerate((*_COMMANDS, *previews)):
+        if not number % 5:
+            yield PING, f"salt '*' {PING}"
+        if "{backup}" in command:
+            values["backup"] = re.findall(r"\d{8}T\d{6}Z", cluster.run("vm_backups").stdout)[-1]
+        verb, _, words = command.format_map(values).partition(" ")
+        program = f"{tree}/_bin/kvmha {verb.replace('_', '-')}"
+        line = f"{program if way == 'kvmha' else f'salt-run kvmha.{verb}'} {words}"
+        yield f"{verb}, preview" if "test=True" in words else verb, line
 
 
 def text(results: Measured) -> str:
-    """Return the medians for a person. The ping shows how the machine's speed has changed."""
+    """Return the medians for a person; ``!`` marks a command that has failed."""
     rows = []
-    for name, before in results.before.items():
-        after = results.after[name]
-        times = ratio(after.median, before.median)
-        rows.append([name, before.shown(), after.shown(), f"{times:.2f}" if times else "-"])
-    return table(["command", results.release, "this checkout", "ratio"], rows)
+    for name in (
+        it.removeprefix("kvmha ") for it in list(results.before) if it.startswith("kvmha")
+    ):
+        row = [name]
+        for way in _WAYS:
+            before, after = results.before[f"{way} {name}"], results.after[f"{way} {name}"]
+            times = ratio(after.median, before.median)
+            row += [before.shown(), after.shown(), f"{times:.2f}" if times else "-"]
+        rows.append(row)
+    head = (it for way in _WAYS for it in (f"{way}, {results.release}", "now", "ratio"))
+    return table([f"among {results.count} VMs", *head], rows)

@@ -46,9 +46,9 @@ class ManyVms:
         self.note(f"  {done.seconds:.1f} s, {len((done.stdout + done.stderr).splitlines())} lines")
         return done
 
-    def deploy(self, count: int) -> None:
-        """Deploy the pillar with ``count`` VMs."""
-        pillar = json.dumps(pillars.many_vms(count))
+    def deploy(self, count: int, **more: object) -> None:
+        """Deploy the pillar with ``count`` VMs, and ``more`` keys."""
+        pillar = json.dumps({"kvmha": pillars.many_vms(count)["kvmha"] | more})
         files.write(self.lab.paths.salt / "srv/pillar/kvmha.sls", pillar)
         self.run("deploy")
 

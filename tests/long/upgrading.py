@@ -9,7 +9,7 @@ from pathlib import Path
 from lab.model import CHECKOUT
 from tests.cluster.drilling import SLOW
 
-PRODUCT = ("_executors", "_modules", "_pillar", "_runners", "_states", "_utils", "salt")
+PRODUCT = ("_*", "salt")
 PAGE = CHECKOUT / "docs/how-to/upgrade.md"
 
 
