@@ -98,8 +98,10 @@ CORE = (
 )
 
 FURTHER = (
-    Piece("highstate", "from a saved form to a cluster", live(highstate=REST),
-          replace(_NEW, image="bare")),
+    Piece("highstate", "to a cluster from a saved form, and with a key in the pillar",
+          live(highstate=REST), replace(_NEW, image="bare"), then=[
+        Part(live(own_key=REST), Site(pillars.one_vm(), image="bare", deployed=False)),
+    ]),
     Piece("from-rpm", "the main job, installed from the RPM", whole("installed_main_job"), _BARE),
     Piece("sles-15", "the main job, installed from the wheel", _MAIN_JOB,
           replace(_BARE, release="sles-15", installed="wheel")),
