@@ -95,9 +95,8 @@ def _save(top: Path, count: int) -> list[files.LinkFree]:
         disks = (SavedDisk("vda", _DISK, "qcow2", bool(parent)),)
         for folder in folders:
             it = Manifest("alpha", folder.name, name, day * _DAY, disks, sums, parent)
-            files.make_folder(folder / name)
             for file, data in {**saved, store.MANIFEST: records.text_of(it).encode()}.items():
-                (folder / name / file).write_bytes(data)
+                files.write(folder / name / file, data)
         parent = name
     shelf = directory.survey(folders[0], lambda *_: None)
     assert not [it.error for it in shelf.backups.values() if it.error], shelf
