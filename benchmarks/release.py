@@ -19,6 +19,19 @@ from tests.pieces.catalog import MANY_VMS
 
 _WAYS = ("kvmha", "salt-run")
 _BACKUPS, _SURE = "/srv/vmstore/.backups", f"confirm={VM} allow=data_loss"
+_HOSTS, _IMPORTS = "ha-host1,ha-host2,ha-host3", "/srv/vmstore/.import"
+_PREPARE = f"""set -e; mkdir {_BACKUPS} {_IMPORTS}; cd {_IMPORTS}
+qemu-img create -f vmdk new.vmdk 1M
+printf '%s = "%s"\\n' displayName new memsize 32 ide0:0.present TRUE ide0:0.fileName new.vmdk \\
+    >new.vmx
+"""
+# The hosts reach no such server: only the preview of a message is timed.
+_SETTINGS = {
+    "vm_backups": {"directory": _BACKUPS},
+    "notifications": {
+        "mail": {"server": "127.0.0.1", "sender": "a@localhost", "to": ["b@localhost"]}
+    },
+}
 # In an order that leaves the cluster as it was. {saved} is a backup of the configuration.
 _COMMANDS = (
     *("status", "plan", "deploy", "drift", f"explain {VM}", "vms", f"console {VM}", "tasks"),
@@ -29,8 +42,12 @@ _COMMANDS = (
     *(f"restart_vm {VM} confirm={VM}", f"snapshot_vm {VM} one", "snapshots"),
     *(f"revert_vm {VM} one {_SURE}", f"delete_snapshot {VM} one confirm={VM}"),
     *(f"backup_vm {VM} full=True", "vm_backups", f"restore_vm {VM} {_SURE}"),
-    *(f"delete_backup {VM} {{backup}} confirm={VM}", f"clone_vm {VM} copy"),
-    *("delete_disks copy confirm=copy allow=data_loss", "take_over test=True"),
+    *(f"prove_backup {VM} test=True", f"delete_backup {VM} {{backup}} confirm={VM}"),
+    *(f"clone_vm {VM} copy", "delete_disks copy confirm=copy allow=data_loss"),
+    *(f"import_vm {_IMPORTS}/new.vmx", "delete_disks new confirm=new allow=data_loss"),
+    *(f"cancel {VM}", f"suspend_checks {VM} duration=0", "adopt_vm test=True", "notify test=True"),
+    *(f"init {_HOSTS} sbd=none disk=none watchdog=softdog test=True", f"adopt {_HOSTS} test=True"),
+    *("take_over test=True", "network_work test=True", f"rename_vm {VM} test=True"),
 )
 # These would take minutes of Pacemaker's time, so their previews are timed.
 _PREVIEWS = (
@@ -60,8 +77,8 @@ def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
     with MANY_VMS.opened("bench") as story, tempfile.TemporaryDirectory() as folder:
         cluster = ManyVms(story, say)
         deploy_release(story, results.release, Path(folder))
-        story.nodes[0].run(f"mkdir {_BACKUPS}")
-        cluster.deploy(results.count, vm_backups={"directory": _BACKUPS})
+        story.nodes[0].run(_PREPARE)
+        cluster.deploy(results.count, **_SETTINGS)
         for way in _WAYS * runs:
             _round(cluster, results.before, way, Path(folder))
         upgrade(story, Path(folder))
