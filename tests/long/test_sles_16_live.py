@@ -17,6 +17,7 @@ from lab.guest_client import Status
 from lab.model import CHECKOUT
 from tests.cluster.drilling import SLOW
 from tests.long.day_two import edited, run
+from tests.long.pages import typed
 from tests.pieces.pillars import DISK
 
 pytestmark = [pytest.mark.lab, pytest.mark.sequence]
@@ -38,14 +39,8 @@ def follow(story, first, last):
     """Type the page's commands for the master from ``first`` to ``last``; return their output."""
     blocks = "\n".join(re.findall(r"```console\n(.*?)```", PAGE.read_text(), re.DOTALL))
     commands = re.search(rf"(?m)^# (?=.*{first})(?s:.*?){last}.*", blocks)[0]
-    printed = ""
-    for command in re.findall(r"(?m)^# (.+)", commands):
-        patient = command.replace("kvmha.status", f"kvmha.status {SLOW}")
-        done = story.lab.master.run(f"{patient} 2>&1", check=False)
-        print(f"# {command}\n{done.stdout}", flush=True)
-        assert done.returncode == 0, done.stdout
-        printed += done.stdout
-    return printed
+    patient = commands.replace("kvmha.status", f"kvmha.status {SLOW}")
+    return "".join(typed(story, command) for command in re.findall(r"(?m)^# (.+)", patient))
 
 
 @pytest.fixture

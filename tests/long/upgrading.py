@@ -8,6 +8,7 @@ from pathlib import Path
 
 from lab.model import CHECKOUT
 from tests.cluster.drilling import SLOW
+from tests.long.pages import typed
 
 PRODUCT = ("_*", "salt")
 PAGE = CHECKOUT / "docs/how-to/upgrade.md"
@@ -18,14 +19,14 @@ def deploy_release(story, release, folder):
     archive = subprocess.check_output(["git", "-C", CHECKOUT, "archive", release, *PRODUCT])
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
     _serve(story, CHECKOUT, folder)
-    typed(story, "systemctl restart salt-master")
+    _on_master(story, "systemctl restart salt-master")
     story.deploy()
 
 
 def upgrade(story, folder):
     """Go from the release in ``folder`` to the checkout; return what each command has printed."""
     _serve(story, folder, CHECKOUT)
-    return {command: typed(story, command) for command in commands_of_the_manual()}
+    return {command: _on_master(story, command) for command in commands_of_the_manual()}
 
 
 def _serve(story, old, new):
@@ -53,17 +54,11 @@ def commands_of_the_manual():
     return re.findall(r"^# (.+)$", "".join(blocks), re.MULTILINE)
 
 
-def typed(story, command):
+def _on_master(story, command):
     """Return what ``command`` prints on the master, which in the lab is no service of systemd."""
-    print(f"# {command}", flush=True)
     if command == "systemctl restart salt-master":
         story.lab.master.kill()
         story.lab.wait_minions()
         return ""
     assert command.split()[0] in {"salt", "salt-run"}, f"the lab cannot type: {command}"
-    done = story.lab.master.run(
-        command.replace("kvmha.status", f"kvmha.status {SLOW}"), check=False
-    )
-    print(done.stdout, done.stderr, flush=True)
-    assert done.returncode == 0, command
-    return done.stdout + done.stderr
+    return typed(story, command.replace("kvmha.status", f"kvmha.status {SLOW}"))
