@@ -55,7 +55,8 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
             config = Path(__opts__["conf_file"]).parent
             findings = pillar.findings(names, SaltYamlSafeLoader, _grains, config)
         else:
-            findings = pillar.rendered_findings(*rendered_in_memory(__opts__, minion), _grains)
+            rendered = rendered_in_memory(__opts__, minion)
+            findings = pillar.rendered_findings(*rendered, _grains, __opts__["pillar_roots"])
     except KvmhaError as error:
         findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
     is_text = is_for_people(__opts__, "validate_pillar")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 import salt.cache
@@ -183,6 +184,8 @@ def test_without_a_file_the_rendered_pillar_is_checked(rendered, options):
     assert problem.startswith("corosync.token: expected a duration")
     (problem,) = rendered("{{ undefined.name }}", **options)["problems"]
     assert "Salt cannot render the SLS more" in problem
+    (problem,) = rendered("{vms: [], vms: []}", **options)["problems"]
+    assert re.search(r"/more.sls:\d+:\d+: .*KEY_REPEATED", problem)
 
 
 def test_a_master_without_a_pillar_fails_and_so_does_a_file_with_a_minion(runner):

@@ -35,7 +35,7 @@ def rendered_in_memory(opts: Mapping[str, Any], minion: str) -> tuple[str, Mappi
                 keys = theirs.keys() & {"kvmha", "_errors"}
                 return "the pillar of the nodes", {key: theirs[key] for key in keys}
     if not pillar.keys() & {"kvmha", "_errors"}:
-        hint = "add it to the pillar's top file, or name a file, or a node as minion=ID"
+        hint = "add it to the top file; if it is there, name its file, or a node as minion=ID"
         raise KvmhaError(f"the master ({owner}) has no pillar kvmha", hint=hint)
     return f"the pillar of {owner}", pillar
 

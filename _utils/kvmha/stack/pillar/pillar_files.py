@@ -29,7 +29,9 @@ from kvmha.stack.pillar.warnings import warnings
 
 # Salt's error for a file that it cannot render. The rest quotes the file or refers to the log.
 _UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)
-_COMPANIONS = ("kvmha_secrets", "include")  # with one of these, a file needs no key kvmha
+# With one of these keys, or with none at all, a file needs no key kvmha.
+_COMPANIONS = ("kvmha_secrets", "kvmha_authkey", "include")
+_SYNTAX = ("NOT_YAML", "KEY_REPEATED", "NOT_UTF8")
 _INCOMPLETE = Problem(
     KEY,
     "is only a part of a pillar",
@@ -40,6 +42,7 @@ _INCLUDES = Problem(
     "file", "includes other files, which were not checked", _INCOMPLETE.hint, "BESIDE"
 )
 Grains = Callable[[Sequence[str]], Mapping[str, Mapping[str, Any]]]
+Roots = Mapping[str, Sequence[str]]  # the master's setting ``pillar_roots``
 
 
 class Findings(TypedDict):
@@ -74,12 +77,13 @@ def findings(
     }
 
 
-def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) -> Findings:
+def rendered_findings(
+    source: str, pillar: Mapping[str, Any], grains: Grains, roots: Roots
+) -> Findings:
     """Validate a ``pillar`` that Salt has rendered. Secrets are masked in all messages."""
+    problems: Sequence[Problem | str]
     if errors := pillar.get("_errors"):
-        hint = "Salt has written the cause to the master's log"
-        causes = (_UNREAD.sub(r"Salt cannot render the SLS \1", str(error)) for error in errors)
-        spec, problems = None, [Problem(source, cause.split("\n")[0], hint) for cause in causes]
+        spec, problems = None, [it for error in errors for it in _causes(source, str(error), roots)]
         remarks: list[Problem] = []
     else:
         spec, problems, remarks = _check_document(own_document(pillar), grains)
@@ -93,28 +97,45 @@ def rendered_findings(source: str, pillar: Mapping[str, Any], grains: Grains) ->
     }
 
 
-def unread(line: str, roots: Mapping[str, Sequence[str]]) -> str:
+def _causes(source: str, error: str, roots: Roots) -> list[str]:
+    """Return the YAML errors behind Salt's ``error``, or else that error without its excerpt."""
+    named = _UNREAD.search(error)
+    if named and (path := _path_of(named[1], roots)) and (found := _syntax_errors(path)):
+        return _lines(path, found)
+    cause = _UNREAD.sub(r"Salt cannot render the SLS \1", error).split("\n")[0]
+    return [str(Problem(source, cause, "Salt has written the cause to the master's log"))]
+
+
+def unread(line: str, roots: Roots) -> str:
     """Rewrite Salt's error about an SLS that it cannot render, so that the error names the file.
 
-    Any other ``line`` is returned unchanged. ``roots`` is the master's ``pillar_roots`` setting.
+    Any other ``line`` is returned unchanged.
     """
     named = _UNREAD.search(line)
     if not named:
         return line
-    relative = named[1].replace(".", "/")
-    places = [Path(folder, relative) for folders in roots.values() for folder in folders]
-    paths = [file for at in places for file in (at.with_name(f"{at.name}.sls"), at / "init.sls")]
-    path = next((str(file) for file in paths if file.is_file()), "")
+    path = _path_of(named[1], roots)
     name = f"{path}{_syntax_position(path)}" if path else f"{named[1]} of the pillar"
     hint = f"salt-run kvmha.validate_pillar {path or 'FILE'}"
     return f"{line[: named.start()]}Salt cannot read {name} (hint: {hint})"
 
 
+def _path_of(sls: str, roots: Roots) -> str:
+    """Return the file of the pillar's SLS with that name; empty if it is not below ``roots``."""
+    relative = sls.replace(".", "/")
+    places = [Path(folder, relative) for folders in roots.values() for folder in folders]
+    paths = [file for at in places for file in (at.with_name(f"{at.name}.sls"), at / "init.sls")]
+    return next((str(file) for file in paths if file.is_file()), "")
+
+
+def _syntax_errors(path: str) -> list[Finding]:
+    return [it for it in read_file(path, SafeLoader).problems if it.problem.code in _SYNTAX]
+
+
 def _syntax_position(path: str) -> str:
     """Return ``:LINE:COLUMN`` of the first YAML error in a file; empty if that is not known."""
-    for finding in read_file(path, SafeLoader).problems:
-        is_syntax = finding.problem.code in ("NOT_YAML", "KEY_REPEATED")
-        if is_syntax and (finding.line, finding.column) > (1, 1):  # 1:1 stands for the whole file
+    for finding in _syntax_errors(path):
+        if (finding.line, finding.column) > (1, 1):  # 1:1 stands for the whole file
             return f":{finding.line}:{finding.column}"
     return ""
 
@@ -187,6 +208,8 @@ def _parse(path: str, text: str, loader: type[yaml.SafeLoader], vm: str) -> Pill
         return format_file.beyond_python(error, text)
     if vm:
         return merging.as_vm(PillarFile(path, root, pillar, repeated), vm)
+    if root is None:
+        return PillarFile(path, yaml.compose("{}", loader))
     is_companion = isinstance(pillar, Mapping) and pillar.keys() & _COMPANIONS
     if not is_companion and (missing := format_file.without_key(root)):
         return PillarFile(path, problems=[missing, *repeated])

@@ -114,8 +114,10 @@ def test_an_export_of_another_cluster_stays_valid(check):
     assert answer["valid"] and "if these files are one pillar" in answer["warnings"][0]
 
 
-def test_secrets_alone_are_no_pillar(check):
-    assert "has no top-level key" in check(a="kvmha_secrets: {bmc: x}")["problems"][0]
+@pytest.mark.parametrize("secrets", ["kvmha_secrets: {bmc: x}", "kvmha_authkey: x", "", "# none"])
+def test_secrets_belong_to_a_pillar_but_alone_are_none(check, secrets):
+    assert check(a=SITE, b=secrets)["valid"]
+    assert "has no top-level key" in check(a=secrets)["problems"][0]
 
 
 def test_300_vms_fit_on_a_screen(check):
