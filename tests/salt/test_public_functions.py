@@ -181,7 +181,8 @@ def variants(role: str) -> Iterator[tuple[str, list[str]]]:
         if function.asks and not function.applies:
             yield function.name, asked
             yield function.name, [*asked, "confirm=another"]
-            yield function.name, function.words
+            if role != RUNNER:  # the simulated cluster plays the confirmed ones
+                yield function.name, function.words
 
 
 @pytest.fixture(scope="module")
