@@ -14,6 +14,7 @@ from benchmarks.figures import Cell, cells_to_dict, ratio, table
 from benchmarks.hundred import PING, VM
 from lab.model import CHECKOUT
 from tests.cluster.many_vms import ManyVms
+from tests.long.day_two import edited
 from tests.long.upgrading import deploy_release, upgrade
 from tests.pieces.catalog import MANY_VMS
 
@@ -42,12 +43,11 @@ _COMMANDS = (
     *(f"restart_vm {VM} confirm={VM}", f"snapshot_vm {VM} one", "snapshots"),
     *(f"revert_vm {VM} one {_SURE}", f"delete_snapshot {VM} one confirm={VM}"),
     *(f"backup_vm {VM} full=True", "vm_backups", f"restore_vm {VM} {_SURE}"),
-    *(f"prove_backup {VM} test=True", f"delete_backup {VM} {{backup}} confirm={VM}"),
+    *(f"prove_backup {VM} test=True", f"delete_backup {VM} backup={{backup}} confirm={VM}"),
     *(f"clone_vm {VM} copy", "delete_disks copy confirm=copy allow=data_loss"),
-    *(f"import_vm {_IMPORTS}/new.vmx", "delete_disks new confirm=new allow=data_loss"),
+    f"import_vm {_IMPORTS}/new.vmx virtio=True test=True",
     *(f"cancel {VM}", f"suspend_checks {VM} duration=0", "adopt_vm test=True", "notify test=True"),
-    *(f"init {_HOSTS} sbd=none disk=none watchdog=softdog test=True", f"adopt {_HOSTS} test=True"),
-    *("take_over test=True", "network_work test=True", f"rename_vm {VM} test=True"),
+    *(f"adopt {_HOSTS} test=True", "take_over test=True", "network_work test=True"),
 )
 # These would take minutes of Pacemaker's time, so their previews are timed.
 _PREVIEWS = (
@@ -81,6 +81,8 @@ def measure(results: Measured, runs: int, say: Callable[[str], None]) -> None:
         cluster.deploy(results.count, **_SETTINGS)
         for way in _WAYS * runs:
             _round(cluster, results.before, way, Path(folder))
+        with edited(story) as pillar:
+            pillar["vm_commands"] = False  # or a clone would also be deployed
         upgrade(story, Path(folder))
         for way in _WAYS * runs:
             _round(cluster, results.after, way, CHECKOUT)
@@ -106,16 +108,25 @@ def _lines(cluster: ManyVms, way: str, tree: Path) -> Iterator[tuple[str, str]]:
         "pillar": cluster.lab.paths.salt / "srv/pillar/kvmha.sls",
         "out": master.run(["mktemp", "-d", "-p", str(cluster.lab.paths.root)]).stdout.strip(),
     }
-    previews = (f"{it} allow=resource_restart,cluster_stop test=True" for it in _PREVIEWS)
+    previews = (f"{it} allow=cluster_stop test=True" for it in _PREVIEWS)
     for number, command in enumerate((*_COMMANDS, *previews)):
         if not number % 5:
             yield PING, f"salt '*' {PING}"
         if "{backup}" in command:
             values["backup"] = re.findall(r"\d{8}T\d{6}Z", cluster.run("vm_backups").stdout)[-1]
-        verb, _, words = command.format_map(values).partition(" ")
-        program = f"{tree}/_bin/kvmha {verb.replace('_', '-')}"
-        line = f"{program if way == 'kvmha' else f'salt-run kvmha.{verb}'} {words}"
-        yield f"{verb}, preview" if "test=True" in words else verb, line
+        yield _line(command.format_map(values), way, tree)
+    with edited(cluster.story) as pillar:
+        pillar["vms"][0] |= {"name": "renamed", "former_names": [VM]}
+    yield _line("rename_vm renamed test=True", way, tree)
+    with edited(cluster.story) as pillar:
+        pillar["vms"][0]["name"] = pillar["vms"][0].pop("former_names")[0]
+
+
+def _line(command: str, way: str, tree: Path) -> tuple[str, str]:
+    verb, _, words = command.partition(" ")
+    program = f"{tree}/_bin/kvmha {verb.replace('_', '-')}"
+    line = f"{program if way == 'kvmha' else f'salt-run kvmha.{verb}'} {words}"
+    return f"{verb}, preview" if "test=True" in words else verb, line
 
 
 def text(results: Measured) -> str:
