@@ -21,6 +21,7 @@ from kvmha.stack.pillar import load
 from kvmha.stack.resources import desired
 from kvmha.stack.resources.transition import steering
 from kvmha.stack.vm_power import primitive
+from tests.conftest import slow
 from tests.simulated import simulated_world
 from tests.simulated.side_by_side import together
 from tests.simulated.simulated_vm_deployments import own_copy
@@ -107,7 +108,7 @@ def assert_ten_are_done(site, target):
     assert_all_agree(site)
 
 
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", [1, slow(2)])
 def test_ten_commands_at_once_all_succeed(site, seed):
     commands, target = ten(site)
     done = together(site, commands, seed)
@@ -118,7 +119,7 @@ def test_ten_commands_at_once_all_succeed(site, seed):
     assert max(done.steps.values()) <= MOST_STEPS
 
 
-@pytest.mark.parametrize("step", range(1, MOST_STEPS + 1))
+@pytest.mark.parametrize("step", [it if it == 2 else slow(it) for it in range(1, MOST_STEPS + 1)])
 def test_each_of_ten_is_killed_after_a_step_and_continued(site, step):
     commands, target = ten(site)
     first = together(site, commands, seed=step, kill_after=step)
@@ -128,7 +129,7 @@ def test_each_of_ten_is_killed_after_a_step_and_continued(site, step):
     assert_ten_are_done(site, target)
 
 
-@pytest.mark.parametrize("command", [CREATE, FROM_IMAGE, CHANGE, DELETE])
+@pytest.mark.parametrize("command", [CREATE, slow(FROM_IMAGE), slow(CHANGE), slow(DELETE)])
 def test_a_killed_deployment_holds_up_no_other_vm(deployed, command):
     whole = deployed.copy()
     world = whole.world()
