@@ -8,7 +8,7 @@ import pytest
 from kvmha.operations.vm.restore import on_node as restores
 from kvmha.operations.vm.restore import survey
 from kvmha.stack.vm_backup import on_node
-from kvmha.stack.vm_backup.store import store
+from kvmha.stack.vm_backup.store import source, store
 from kvmha.stack.vm_backup.transfer.load import Damaged
 from tests.contract.stack.vm_backup.test_on_node import assert_equal, host, vm  # noqa: F401
 from tests.support.real import disks
@@ -25,6 +25,14 @@ def test_a_deleted_backup_is_not_the_last_one(vm):
         on_node.delete(*request, on_node.plan_deletion(*request).digest)
         assert attempts(vm).good.time == attempts(vm).last.time == left
     assert not vm.back_up().parent
+
+
+def test_a_list_checks_the_xml_that_backups_share_only_once(vm, monkeypatch):
+    made, checked, real = [vm.back_up().name for _ in range(3)], [], source.hardware
+    monkeypatch.setattr(source, "hardware", lambda *given: checked.append(real(*given)))
+    source._check_domain.cache_clear()
+    assert [it.name for it in on_node.listing(vm.here).backups if not it.error] == made
+    assert len(checked) == 1
 
 
 def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mended(vm, monkeypatch):
