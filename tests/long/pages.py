@@ -41,9 +41,13 @@ class Page:
 
 
 def typed(story, command, host=""):
-    """Return what ``command`` prints on ``host``, or on the master. It must succeed."""
+    """Return what ``command`` prints on ``host``, or on the master.
+
+    It must succeed, except for a plan that lacks a permission.
+    """
     machine = story.lab.node(host) if host else story.lab.master
     done = machine.run(f"exec 2>&1; PATH=$PATH:{CHECKOUT}/_bin; {command}", check=False)
     print(f"{host}# {command}  ({done.seconds:.0f} s)\n{done.stdout}", flush=True)
-    assert done.returncode == 0, done.stdout
+    asks = command == "kvmha plan" and "This needs permission" in done.stdout
+    assert done.returncode == asks, done.stdout
     return done.stdout
