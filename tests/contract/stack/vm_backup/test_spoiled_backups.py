@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import tempfile
+
 import pytest
 
 from kvmha.operations.vm.restore import on_node as restores
@@ -27,12 +29,14 @@ def test_a_deleted_backup_is_not_the_last_one(vm):
     assert not vm.back_up().parent
 
 
-def test_a_list_checks_the_xml_that_backups_share_only_once(vm, monkeypatch):
-    made, checked, real = [vm.back_up().name for _ in range(3)], [], source.hardware
-    monkeypatch.setattr(source, "hardware", lambda *given: checked.append(real(*given)))
+def test_a_list_checks_the_xml_that_backups_share_only_once(vm, monkeypatch, tmp_path):
+    made = [vm.back_up().name for _ in range(3)]
+    checks = tmp_path / "checks"  # a child process makes the list
+    checks.mkdir()
+    monkeypatch.setattr(source, "hardware", lambda *_: tempfile.mkdtemp(dir=checks))
     source._check_domain.cache_clear()
     assert [it.name for it in on_node.listing(vm.here).backups if not it.error] == made
-    assert len(checked) == 1
+    assert len(list(checks.iterdir())) == 2  # the full one has other disks
 
 
 def test_damage_that_a_restore_finds_is_listed_and_not_built_on_until_it_is_mended(vm, monkeypatch):
