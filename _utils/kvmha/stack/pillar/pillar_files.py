@@ -209,8 +209,8 @@ def _parse(path: str, text: str, loader: type[yaml.SafeLoader], vm: str) -> Pill
     if vm:
         return merging.as_vm(PillarFile(path, root, pillar, repeated), vm)
     if root is None:
-        return PillarFile(path, yaml.compose("{}", loader))
-    is_companion = isinstance(pillar, Mapping) and pillar.keys() & _COMPANIONS
+        root, pillar = yaml.compose("{}", loader), {}
+    is_companion = isinstance(pillar, Mapping) and (not pillar or pillar.keys() & _COMPANIONS)
     if not is_companion and (missing := format_file.without_key(root)):
         return PillarFile(path, problems=[missing, *repeated])
     unquoted, doubtful = reread(root)
