@@ -57,7 +57,6 @@ from kvmha.stack.vms.files.tasks.record import under_tasks
 
 _SHOWN = 6  # lines of the plan in the progress of state.orchestrate, which has no summary
 _MASTER = "master"  # the owner of the master's changes
-OF_RUNNING_VM = "running VM: "  # begins the line of a change that waits for the VM's restart
 
 
 @seldom_collected()
@@ -186,7 +185,7 @@ def plan(
         pending=[vm for vm, _ in waiting],
         running=[
             *(line.text(planned) for line in cluster_plan.joined([restarts], Allowance()).lines),
-            *(f"{OF_RUNNING_VM}{change.text()}" for _, change in waiting),
+            *(f"running VM: {change.text()}" for _, change in waiting),
         ],
         unsure=cluster_plan.unplanned_vms(listed, planned),
         health=[*broken, *(_health(cluster, seen, names) if is_up else ())],

@@ -83,11 +83,7 @@ def text(result: Mapping[str, Any]) -> str:
     lines = [f"{counted(count, 'difference')} from the pillar (found -> desired):"]
     for item in result["drift"]:
         lines += [f"  {item['text']}", f"      since {item['since']}; changed by: {item['by']}"]
-    pending = sum(item["text"].startswith(planner.OF_RUNNING_VM) for item in result["drift"])
-    lines.append("Nothing was changed.")
-    if pending < count:
-        lines[-1] += " To fix the drift, start with: salt-run kvmha.plan"
-    if pending:
-        lines.append("A running VM needs a restart. For its steps: salt-run kvmha.status")
+    lines.append("Nothing was changed. To fix the drift, start with: salt-run kvmha.plan")
+    lines.append("A difference in a running VM lasts until that VM restarts.")
     gaps = ["Not everything could be compared:", *(f"  {line}" for line in result["problems"])]
     return "\n".join(lines * bool(count) + gaps * bool(result["problems"])) or "No drift."
