@@ -44,7 +44,8 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
     """
     from kvmha.jobs.salt_adapter.node_pillar import rendered_in_memory
     from kvmha.operations.cluster.pillar_check import pillar_check
-    from kvmha.stack.pillar import pillar_files as pillar
+    from kvmha.stack.pillar import pillar_files
+    from kvmha.stack.pillar.rendered import rendered_findings
 
     keep_quiet(__opts__)
     try:
@@ -53,10 +54,10 @@ def validate_pillar(*paths: str, minion: str = "") -> dict[str, Any]:
         if paths:
             names = [own_path(__opts__, str(path)) for path in paths]
             config = Path(__opts__["conf_file"]).parent
-            findings = pillar.findings(names, SaltYamlSafeLoader, _grains, config)
+            findings = pillar_files.findings(names, SaltYamlSafeLoader, _grains, config)
         else:
             rendered = rendered_in_memory(__opts__, minion)
-            findings = pillar.rendered_findings(*rendered, _grains, __opts__["pillar_roots"])
+            findings = rendered_findings(*rendered, _grains, __opts__["pillar_roots"])
     except KvmhaError as error:
         findings = {"checked": [], "problems": [str(error)], "warnings": [], "clusters": {}}
     is_text = is_for_people(__opts__, "validate_pillar")

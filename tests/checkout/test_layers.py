@@ -43,7 +43,7 @@ WITH_IO = {
         surveying
     """,
     "operations/storage": "filesystem_check filesystem_removal",
-    "stack/pillar": "origins pillar_files renewal",
+    "stack/pillar": "origins pillar_files rendered renewal",
     "stack/resources": """
         agent_install agent_switch agent_types apply competition deactivation domain_names removal
         retry_status room standby ties

@@ -31,7 +31,7 @@ def errors(master: Master) -> list[str]:
     A pillar with a file that Salt cannot render is incomplete, even if the rest is valid.
     """
     if unrendered := master.pillar.get("_errors"):
-        from kvmha.stack.pillar.pillar_files import unread  # noqa: PLC0415 - ADR 80
+        from kvmha.stack.pillar.rendered import unread  # noqa: PLC0415 - ADR 80
 
         return [unread(str(error), master.opts["pillar_roots"]) for error in unrendered]
     document: Mapping[str, Any] = {}

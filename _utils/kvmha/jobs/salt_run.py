@@ -174,6 +174,6 @@ def master_of(
 
 def with_file(opts: Mapping[str, Any], line: str) -> str:
     """Add the file's path to the error ``line`` if it is about an unreadable pillar file."""
-    from kvmha.stack.pillar.pillar_files import unread  # noqa: PLC0415 - ADR 80
+    from kvmha.stack.pillar.rendered import unread  # noqa: PLC0415 - ADR 80
 
     return unread(line, opts["pillar_roots"])

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import io
-import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -13,25 +12,20 @@ import yaml
 
 from kvmha.core import files, limits
 from kvmha.core.errors import InvalidInput, KvmhaError, Problem
-from kvmha.core.secrets import without_values
 from kvmha.model.cluster import ClusterSpec
 from kvmha.model.part import is_part
 from kvmha.model.schema import extent
 from kvmha.model.schema.fields import fields_of
 from kvmha.stack.host import desired_packages, platforms
 from kvmha.stack.pillar import doubts, format_file, inline_secrets, load, load_part, merging
-from kvmha.stack.pillar.document import own_document, secrets_of
 from kvmha.stack.pillar.format_file import KEY, Finding
 from kvmha.stack.pillar.format_yaml import SafeLoader
 from kvmha.stack.pillar.merging import PillarFile
 from kvmha.stack.pillar.numbers import reread
 from kvmha.stack.pillar.warnings import warnings
 
-# Salt's error for a file that it cannot render. The rest quotes the file or refers to the log.
-_UNREAD = re.compile(r"Rendering SLS '([^']+)' failed.*", re.DOTALL)
 # With one of these keys, or with none at all, a file needs no key kvmha.
 _COMPANIONS = ("kvmha_secrets", "kvmha_authkey", "include")
-_SYNTAX = ("NOT_YAML", "KEY_REPEATED", "NOT_UTF8")
 _INCOMPLETE = Problem(
     KEY,
     "is only a part of a pillar",
@@ -42,7 +36,6 @@ _INCLUDES = Problem(
     "file", "includes other files, which were not checked", _INCOMPLETE.hint, "BESIDE"
 )
 Grains = Callable[[Sequence[str]], Mapping[str, Mapping[str, Any]]]
-Roots = Mapping[str, Sequence[str]]  # the master's setting ``pillar_roots``
 
 
 class Findings(TypedDict):
@@ -71,73 +64,10 @@ def findings(
             clusters[next((it for it in group if it.has("cluster")), group[0]).path] = spec
     return {
         "checked": [file.path for file in read],
-        "problems": [line for file in read for line in _lines(file.path, file.problems)],
-        "warnings": [line for file in read for line in _lines(file.path, file.warnings)],
+        "problems": [line for file in read for line in as_lines(file.path, file.problems)],
+        "warnings": [line for file in read for line in as_lines(file.path, file.warnings)],
         "clusters": clusters,
     }
-
-
-def rendered_findings(
-    source: str, pillar: Mapping[str, Any], grains: Grains, roots: Roots
-) -> Findings:
-    """Validate a ``pillar`` that Salt has rendered. Secrets are masked in all messages."""
-    problems: Sequence[Problem | str]
-    if errors := pillar.get("_errors"):
-        spec, problems = None, [it for error in errors for it in _causes(source, str(error), roots)]
-        remarks: list[Problem] = []
-    else:
-        spec, problems, remarks = _check_document(own_document(pillar), grains)
-        remarks += format_file.beside(pillar, dict(fields_of(ClusterSpec)))
-    hidden = frozenset(secrets_of(pillar).values())
-    return {
-        "checked": [source],
-        "problems": [without_values(str(problem), hidden) for problem in problems],
-        "warnings": [without_values(str(remark), hidden) for remark in remarks],
-        "clusters": {source: spec} if spec and not problems else {},
-    }
-
-
-def _causes(source: str, error: str, roots: Roots) -> list[str]:
-    """Return the YAML errors behind Salt's ``error``, or else that error without its excerpt."""
-    named = _UNREAD.search(error)
-    if named and (path := _path_of(named[1], roots)) and (found := _syntax_errors(path)):
-        return _lines(path, found)
-    cause = _UNREAD.sub(r"Salt cannot render the SLS \1", error).split("\n")[0]
-    return [str(Problem(source, cause, "Salt has written the cause to the master's log"))]
-
-
-def unread(line: str, roots: Roots) -> str:
-    """Rewrite Salt's error about an SLS that it cannot render, so that the error names the file.
-
-    Any other ``line`` is returned unchanged.
-    """
-    named = _UNREAD.search(line)
-    if not named:
-        return line
-    path = _path_of(named[1], roots)
-    name = f"{path}{_syntax_position(path)}" if path else f"{named[1]} of the pillar"
-    hint = f"salt-run kvmha.validate_pillar {path or 'FILE'}"
-    return f"{line[: named.start()]}Salt cannot read {name} (hint: {hint})"
-
-
-def _path_of(sls: str, roots: Roots) -> str:
-    """Return the file of the pillar's SLS with that name; empty if it is not below ``roots``."""
-    relative = sls.replace(".", "/")
-    places = [Path(folder, relative) for folders in roots.values() for folder in folders]
-    paths = [file for at in places for file in (at.with_name(f"{at.name}.sls"), at / "init.sls")]
-    return next((str(file) for file in paths if file.is_file()), "")
-
-
-def _syntax_errors(path: str) -> list[Finding]:
-    return [it for it in read_file(path, SafeLoader).problems if it.problem.code in _SYNTAX]
-
-
-def _syntax_position(path: str) -> str:
-    """Return ``:LINE:COLUMN`` of the first YAML error in a file; empty if that is not known."""
-    for finding in _syntax_errors(path):
-        if (finding.line, finding.column) > (1, 1):  # 1:1 stands for the whole file
-            return f":{finding.line}:{finding.column}"
-    return ""
 
 
 def _vm_files(
@@ -187,7 +117,7 @@ def read_file(path: str, loader: type[yaml.SafeLoader], *, vm: str = "") -> Pill
     return PillarFile(path, problems=[stopper])
 
 
-def _lines(path: str, findings: Iterable[Finding]) -> list[str]:
+def as_lines(path: str, findings: Iterable[Finding]) -> list[str]:
     """Return the findings as lines, in the order of the file."""
     ordered = sorted(findings, key=lambda finding: (finding.line, finding.column))
     return [f"{path}:{finding}" for finding in ordered]
@@ -255,9 +185,9 @@ def _conflicts(group: Sequence[PillarFile], grains: Grains) -> list[Problem]:
     Returns nothing unless each file is valid by itself. An example is a cluster's pillar file
     together with an exported configuration.
     """
-    if any(_check_document(file.pillar[KEY], grains)[1] for file in group):
+    if any(check_document(file.pillar[KEY], grains)[1] for file in group):
         return []
-    problems = _check_document(merging.merge(group)[0], grains)[1]
+    problems = check_document(merging.merge(group)[0], grains)[1]
     return [replace(it, message=f"if these files are one pillar: {it.message}") for it in problems]
 
 
@@ -278,7 +208,7 @@ def _check_group(
         return None
     document, lost = merging.merge(group)
     document, items = merging.with_vms(document, vms)
-    spec, problems, remarks = _check_document(document, grains)
+    spec, problems, remarks = check_document(document, grains)
     for file, finding in (merging.source(group, problem, items) for problem in problems):
         file.problems.append(finding)
     for file, finding in (merging.source(group, remark, items) for remark in (*lost, *remarks)):
@@ -286,7 +216,7 @@ def _check_group(
     return None if any(file.problems for file in (*group, *vms)) else spec
 
 
-def _check_document(
+def check_document(
     data: Any, grains: Grains
 ) -> tuple[ClusterSpec | None, list[Problem], list[Problem]]:
     """Return the cluster in ``data``, if it has one, and its errors and warnings."""
