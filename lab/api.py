@@ -135,7 +135,7 @@ class Lab:
         ``release`` is the nodes' Debian; by default ``recipe.default_release()``.
         ``kernel`` is one of ``recipe.KERNELS``; by default ``recipe.default_kernel()``.
         ``bmc`` gives each node a board controller, see ``lab.bmc``. ``nas`` adds a machine for
-        ``lab.nas``, which needs Debian 13 and the packaged kernel.
+        ``lab.nas``, which needs Debian 13, and for SMB the packaged kernel.
         Unless it ``stays``, the lab ends with this process at the latest.
 
         Images are built when they are not in the cache (minutes). Whatever goes wrong, Ctrl-C
