@@ -38,13 +38,14 @@ def with_own_values(mail_port):
     for node, board, own in zip(
         site["nodes"], site["fencing"]["devices"], lab["nodes"], strict=True
     ):
-        name, links = own["name"], [*own["links"], f"{pillars.SECOND_LINK}{own['id']}"]
+        name, links = own["name"], [*own["links"], f"10.0.56.{own['id']}"]
         node |= {"name": name, "links": links, "capacity": {"memory": "800MiB"}}
         login = {"ip": MASTER_ADDRESS, "ipport": bmc.port(name), "username": bmc.USER, "cipher": 3}
         board |= {"nodes": [name], "params": board["params"] | login}
     storage, own = site["storage"], lab["storage"]
     storage["iscsi"]["targets"][0] |= own["iscsi"]["targets"][0] | {"secret": "array"}
     storage["multipath"]["blacklist"] = own["multipath"]["blacklist"]
+    storage["iscsi"]["initiator_prefix"] = own["iscsi"]["initiator_prefix"]  # the hosts are clones
     for alias, lun in zip(storage["multipath"]["aliases"], (2, 1), strict=True):
         alias["wwid"] = san.wwid(lun)
     site["notifications"]["mail"] |= {
