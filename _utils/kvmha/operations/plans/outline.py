@@ -29,8 +29,8 @@ _RETRIES = "retries: VMs, mounts and volumes that fail to start are tried again"
 _OF_NEW_OBJECT = ("", "autostart", "build", "start", "stop")
 _OF_NEW_VM = ("folder", "file", "install", "monitor", "seed", "tpm", "uefi")
 _OF_MIGRATION = ("op/migrate_", "param/migrat")
-_SSH = ("ssh", "mine", "master:ssh")
-_HOST_LISTS = ("hosts", "master:members", "firewalld", *_SSH)
+_KEYS = dict.fromkeys(("ssh", "mine", "master:ssh"), "SSH keys") | {"tls": "certificates"}
+_HOST_LISTS = ("hosts", "master:members", "firewalld", *_KEYS)
 _BASES = ("-dlm", "-lvmlockd", "-clvmd", "-storage-watch")
 
 
@@ -80,6 +80,12 @@ class _Summarizer:
         self._schedules = [line.change for line in changes if line.change.at.kind == BACKUPS]
         self._files = [line for line in changes if line.change.at.kind == "file"]
         self._changes = {line.change.at: line.change for line in changes}
+        self._created = {
+            (who, line.change.at)
+            for line in changes
+            if line.change.action is Action.CREATE
+            for who in line.who
+        }
         self._packages: dict[tuple[str, ...], list[str]] = {}
         self._former_hosts: set[str] = set()
         listing, named = set[str](), dict[str, str]()
@@ -254,8 +260,9 @@ class _Summarizer:
         )
         if self._new_hosts and (is_own or is_listed):
             return self._joining
-        is_key = at.kind in _SSH and change.action is Action.CREATE
-        return "live migration: SSH keys set up" if is_key else ""
+        # A run completes a new list of keys once the slower hosts have made theirs.
+        is_new_key = at.kind in _KEYS and all((who, at) in self._created for who in line.who)
+        return f"live migration: {_KEYS[at.kind]} set up" if is_new_key else ""
 
     def _of_vm(self, line: Line) -> str:
         """Return the line for a VM's setting; the same change to XML and running VM is one line."""
