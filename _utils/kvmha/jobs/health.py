@@ -93,7 +93,8 @@ def _write_test_files(master: Master, cluster: ClusterSpec, pillar: str) -> list
 def places_text(master: Master, spec: dict[str, Any] | None = None) -> str:
     """Return a sentence on where each VM runs, from the latest snapshot."""
     now = latest(master, spec)
-    return "; ".join(guests.summary(master.cluster(spec)[1], earlier(master, now), now))
+    lines = guests.summary(master.cluster(spec)[1], earlier(master, now), now)
+    return "; ".join(lines) or "The cluster has no VMs."
 
 
 def notes(master: Master, name: str, spec: dict[str, Any] | None = None) -> list[str]:

@@ -14,6 +14,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.salt_adapter.master import Master
+from kvmha.observing.problems import guests
 from kvmha.stack.corosync.authkey import sign
 from kvmha.stack.pillar import allowance, load_own
 from tests.conftest import ROOT
@@ -78,6 +79,11 @@ def test_a_validated_cluster_tells_where_vms_run(states, nodes):
     assert ret["result"] is True, ret["comment"]
     assert ret["comment"] == "web1 runs on ha-host1, guest answers"
     assert nodes.asked.count("write_test_files") == 1
+
+
+def test_a_cluster_without_vms_says_so(states, monkeypatch):
+    monkeypatch.setattr(guests, "summary", lambda *_: [])
+    assert states.validated("it")["comment"] == "The cluster has no VMs."
 
 
 def test_cpu_time_fails_no_deployment_and_proves_no_guest(states, changed):
