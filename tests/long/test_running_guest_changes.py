@@ -23,6 +23,7 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Plan
 from kvmha.core.runner import Runner
 from kvmha.core.wait import eventually
+from kvmha.stack.handlers import domain as handlers
 from kvmha.stack.host import host
 from kvmha.stack.pillar import load
 from kvmha.stack.storage import answers
@@ -153,7 +154,8 @@ def started(example, changed, tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch, private(folder, QEMU_CONF, network) as uri:
         patch.setattr(host, "type_at", lambda _: "ocfs2")
         patch.setattr(answers, "before_reading", lambda *_: None)
-        patch.setattr(running_disks, "any_runs", lambda _: True)
+        for module in (running_disks, handlers):
+            patch.setattr(module, "any_runs", lambda _: True)
         connect = Libvirt.__init__
         patch.setattr(Libvirt, "__init__", lambda it, runner, *_: connect(it, runner, uri, VIRSH))
         node = Node(folder, uri, changed(example("lab"), keys | {"vms": vms}))
