@@ -34,6 +34,11 @@ for file in passwd group; do
 done
 printf '%s::/:/bin/false\\n' libvirt-qemu:x:{qemu}:{qemu} tss:x:{swtpm}:{swtpm} >> /etc/passwd
 printf '%s\\n' libvirt-qemu:x:{qemu}: tss:x:{swtpm}: >> /etc/group
+# If root can use KVM and QEMU's user cannot, libvirt probes QEMU anew for each of its questions.
+if [ -e /dev/kvm ]; then
+    install -m 0 /dev/null /run/no-kvm
+    mount --bind /run/no-kvm /dev/kvm
+fi
 chown tss /var/lib/swtpm-localca
 printf '%s' '{qemu_conf}' > /etc/libvirt/qemu.conf
 printf 'auth_unix_rw = "none"\\nauth_unix_ro = "none"\\n' > /etc/libvirt/libvirtd.conf
