@@ -91,9 +91,11 @@ def _is_killed(step: int, work: Callable[[], object]) -> bool:
         status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
         assert status in (0, 9)
         return bool(status)
-    steps = itertools.count(1)
+    steps, own = itertools.count(1), os.getpid()
 
     def on_event(event: str, _arguments: object) -> None:
+        if os.getpid() != own:  # the forks that become programs inherit the hook
+            return
         if event in ("os.rename", "os.remove", "os.rmdir", "os.mkdir") and next(steps) == step:
             os._exit(9)
 
