@@ -225,7 +225,10 @@ def served(
                 error = server.exception()
                 output = error.output if isinstance(error, CommandFailed) else str(error)
                 why = output.rpartition("}': ")[2]  # QEMU quotes all options before its reason
-                raise KvmhaError(f"cannot open {name}: {why}", hint=f"see: qemu-img info -U {name}")
+                hint = f"see: qemu-img info -U {name}"
+                if not why:
+                    why, hint = "qemu-nbd ended without a message", "see who killed it: dmesg"
+                raise KvmhaError(f"cannot open {name}: {why}", hint=hint)
             try:
                 stack.enter_context(connected(over_nbd(path, name)))  # it ends with its last client
             except KvmhaError:

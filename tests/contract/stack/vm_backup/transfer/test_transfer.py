@@ -33,6 +33,7 @@ from kvmha.stack.vm_backup.transfer.clusters import CLUSTER, SPAN, Clusters, pie
 from kvmha.stack.vm_backup.transfer.format_qcow2 import Layout
 from kvmha.stack.vm_backup.transfer.load import Damaged, Layer, load, verify
 from kvmha.stack.vm_backup.transfer.save import save
+from kvmha.stack.vms.files.guard import sandbox
 from kvmha.stack.vms.files.tasks import tasks
 from kvmha.stack.vms.files.tasks.child import Hangs
 from kvmha.stack.vms.files.tasks.tasks import running
@@ -263,6 +264,12 @@ def test_damage_is_named(disk):
     path.symlink_to(other)
     with pytest.raises(Damaged, match="a symbolic link"):
         verify(disk.task, disk.layers)
+
+
+def test_a_server_that_is_killed_is_named_as_the_cause(disk, monkeypatch):
+    monkeypatch.setattr(sandbox, "enter", lambda _: os.kill(os.getpid(), signal.SIGKILL))
+    with pytest.raises(KvmhaError, match=r"cannot open .*: qemu-nbd ended without a message"):
+        marked(Runner(), disk.image, "any")
 
 
 def test_a_disk_that_cannot_be_read_gives_no_backup(disk):
