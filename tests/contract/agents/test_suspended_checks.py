@@ -16,8 +16,11 @@ from tests.support.real.standin_vms import DISPATCH
 
 pytestmark = [pytest.mark.timeout(900), pytest.mark.slow]
 
-# Stand-ins for QEMU and libvirt. The guest fails its check.
-HUNG = "\nfind_qemu() { true; }; watch_for_reboots() { true; }; monitor_guest"
+# Stand-ins for QEMU and libvirt. The guest fails its check, and has not been restarted before.
+HUNG = """
+find_qemu() { true; }; watch_for_reboots() { true; }
+remove_files "$restarted"; monitor_guest
+"""
 
 
 def is_restarted(site, vm):

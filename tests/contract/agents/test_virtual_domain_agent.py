@@ -436,7 +436,7 @@ def test_a_start_does_not_take_output_of_the_last_run_for_the_new_guests(host):
     )
     script, statuses = host.folder / "monitor", host.folder / "statuses"
     text = desired_monitor.script(host.spec, replace(host.vm, monitor=monitor))
-    script.write_text(text.replace("\nuntil", f"\ntrap 'echo $? >> {statuses}' EXIT\nuntil"))
+    script.write_text(text.replace("\n", f"\ntrap 'echo $? >> {statuses}' EXIT\n", 1))
     script.chmod(0o755)
     statuses.touch()
     assert host.act("stop") == 0
