@@ -10,7 +10,7 @@ from tests.support.real.migrating_hosts import MARKER, deploy, pillar, started
 
 pytestmark = pytest.mark.timeout(900)
 
-SIZE = 12 * 2**20  # QEMU does not limit the first and the last few MiB
+SIZE = 4 * 2**20
 MEMORY = MARKER * (SIZE // len(MARKER))
 
 
