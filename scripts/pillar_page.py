@@ -19,7 +19,7 @@ Check a file with `salt-run kvmha.validate_pillar FILE` before you deploy it;
 table shows the syntax of its keys, and is not necessarily a valid combination.
 A list of one name, address or path needs no brackets.
 
-Two optional keys stand beside `kvmha`, in a file that only the nodes get:
+Two more top-level keys are optional, and belong in a file that only the nodes get:
 
 * `kvmha_secrets` maps names to passwords and other secrets. The keys below refer to them by name.
 * `kvmha_authkey` is corosync's key: 128 to 4096 bytes in Base64. Without it, a deployment creates
