@@ -68,7 +68,15 @@ def test_without_the_second_link_it_takes_a_share_of_the_first(hosts):
     finally:
         for host in hosts:
             host.run("ip link set link1 up")
-    assert hosts[0].last_rate() < 8  # MiB/s. QEMU sends at least 5, and load can only lower it.
+    assert hosts[0].last_rate() < 12  # MiB/s. QEMU sends two packets in 100 ms, whatever its limit.
+
+
+@pytest.mark.slow
+def test_two_migrations_leave_a_fifth_of_a_gigabit_link():
+    with started(MEMORY * 64) as hosts:
+        deploy(hosts, pillar(links=1))
+        hosts[0].migrate(pillar(links=1), hosts[1])
+        assert 2 * hosts[1].last_rate() * 2**20 * 8 < 0.8e9  # load can only lower it
 
 
 @pytest.mark.slow

@@ -14,16 +14,23 @@ from tests.conftest import ROOT
 SCRIPT = """source names.sh; source vm/route.sh; target=b
 log() { :; }; cib_list() { echo "$LIMIT"; }; libvirt() { echo "${SPEED:-8796093022207}"; }
 follow_route && echo $OCF_RESKEY_migrate_options $OCF_RESKEY_migrateuri"""
-ENCRYPTED = "--tls --tls-destination migration.kvmha --parallel --parallel-connections 4"
+PARALLEL = "--tls --tls-destination migration.kvmha --parallel"
+ENCRYPTED = f"{PARALLEL} --parallel-connections 4"
 URI = "tcp://[2001:db8::2]"
 
 
 @pytest.mark.parametrize(
     ("given", "options"),
     [
-        ({}, f"{ENCRYPTED} --bandwidth 450 {URI}"),
-        ({"LIMIT": "5"}, f"{ENCRYPTED} --bandwidth 180 {URI}"),
-        ({"LIMIT": "-1"}, f"{ENCRYPTED} --bandwidth 450 {URI}"),
+        ({}, f"{ENCRYPTED} --bandwidth 425 {URI}"),
+        ({"LIMIT": "5"}, f"{PARALLEL} --parallel-connections 2 --bandwidth 165 {URI}"),
+        ({"LIMIT": "19"}, f"{PARALLEL} --parallel-connections 1 --bandwidth 37 {URI}"),
+        ({"LIMIT": "999"}, f"{PARALLEL} --parallel-connections 1 --bandwidth 1 {URI}"),
+        (
+            {"OCF_RESKEY_migrate_options": "--parallel-connections=8"},
+            f"--parallel-connections=8 {PARALLEL} --bandwidth 405 {URI}",
+        ),
+        ({"LIMIT": "-1"}, f"{ENCRYPTED} --bandwidth 425 {URI}"),
         ({"SPEED": "1"}, f"{ENCRYPTED} {URI}"),
         ({"OCF_RESKEY_migration_speed": "2000"}, f"{ENCRYPTED} {URI}"),
         ({"OCF_RESKEY_migrate_options": "--bandwidth=7"}, f"--bandwidth=7 {ENCRYPTED} {URI}"),

@@ -41,6 +41,10 @@ echo 'libvirt-qemu:x:64055:64055::/:/bin/false' >> /etc/passwd
 echo 'libvirt-qemu:x:64055:' >> /etc/group
 echo 'kvm:x:64056:' >> /etc/group
 printf '127.0.0.1 localhost\\n192.0.2.1 ha-host1\\n192.0.2.2 ha-host2\\n' > /etc/hosts
+if [ -e /dev/kvm ]; then # libvirt would probe QEMU again and again, see firmware_hosts.py
+    install -m 0 /dev/null /run/no-kvm
+    mount --bind /run/no-kvm /dev/kvm
+fi
 mount --bind /bin/true "$(command -v attrd_updater)" # it would wait for a Pacemaker
 mkdir -m 777 /run/dumps
 hostname "$0"
