@@ -21,7 +21,7 @@ from typing import Any
 
 from kvmha.core import records
 from kvmha.core.consent import NO_NOTE, UNKNOWN, Note, Signature, described
-from kvmha.core.errors import KvmhaError, StalePlan, TimedOut
+from kvmha.core.errors import KvmhaError, StalePlan
 from kvmha.core.immutable import immutable
 from kvmha.core.runner import Runner
 from kvmha.core.values import MIB
@@ -206,13 +206,8 @@ def wipe(runner: Runner, disk: Held, note: Note = NO_NOTE) -> None:
 
 def _refuse_used(path: str) -> None:
     """Raise KvmhaError when the kernel or another program of this node uses ``path``."""
-    busy = in_use(path)
-    if not busy:
-        try:  # longer than another run of ours waits for the disk, with it open
-            eventually(lambda: openers.opener(path), timeout=1.5 * _LOCK_TIMEOUT, interval=0.5)
-        except TimedOut:
-            busy = openers.opener(path)
-    if busy:
+    # Longer than another run of ours waits for the disk, with it open.
+    if busy := in_use(path) or openers.opener(path, patience=1.5 * _LOCK_TIMEOUT):
         raise KvmhaError(
             f"{path} is {busy}", hint="stop everything that uses the disk, then try again"
         )

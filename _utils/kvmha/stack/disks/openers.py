@@ -6,6 +6,8 @@ import os
 import stat
 from pathlib import Path
 
+from kvmha.core.errors import TimedOut
+from kvmha.core.wait import eventually
 from kvmha.stack.disks import identity, stack
 from kvmha.stack.host import processes
 
@@ -13,12 +15,23 @@ from kvmha.stack.host import processes
 _WATCHERS = {"multipathd", "systemd-udevd", "(udev-worker)"}
 
 
-def opener(path: str, *, alone: bool = False) -> str:
+def opener(path: str, *, alone: bool = False, patience: float = 2) -> str:
     """Return who else has a block device open on this node (``open in sbd (pid 812)``), or nothing.
+
+    Programs such as blkid and lvs open every disk for a moment, so only one that is still open
+    after ``patience`` seconds counts.
 
     Whoever has a partition open, or a volume on it, has it open too, and so has he who has the
     whole disk of a partition. Unless ``path`` is meant ``alone``, other paths to the disk count.
     """
+    try:
+        eventually(lambda: _openers(path, alone=alone), timeout=patience, interval=0.25)
+    except TimedOut:
+        return _openers(path, alone=alone)
+    return ""
+
+
+def _openers(path: str, *, alone: bool) -> str:
     number = identity.number(path)
     if not number:
         return ""

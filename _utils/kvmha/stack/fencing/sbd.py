@@ -177,7 +177,7 @@ def allocate(runner: Runner, device: str, nodes: Iterable[str]) -> None:
 
 def is_watched(device: str) -> bool:
     """Return True if sbd on this node has ``device`` open."""
-    return " sbd (pid " in openers.opener(device)
+    return " sbd (pid " in openers.opener(device, patience=0)
 
 
 def _observe_devices(
