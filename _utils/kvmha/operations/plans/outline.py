@@ -31,6 +31,7 @@ _OF_NEW_VM = ("folder", "file", "install", "monitor", "seed", "tpm", "uefi")
 _OF_MIGRATION = ("op/migrate_", "param/migrat")
 _KEYS = dict.fromkeys(("ssh", "mine", "master:ssh"), "SSH keys") | {"tls": "certificates"}
 _HOST_LISTS = ("hosts", "master:members", "firewalld", *_KEYS)
+_CLUSTER_WIDE = ("cib:property", "cib:rsc_defaults", "cib:fencing-level")
 _BASES = ("-dlm", "-lvmlockd", "-clvmd", "-storage-watch")
 
 
@@ -309,7 +310,7 @@ def _is_foundation(at: Address) -> bool:
     if at.system == "cib" and not at.key and f"-{at.name}".removesuffix("-clone").endswith(_BASES):
         return True
     is_lockspace = at.kind == "folder" and at.name.endswith("/.virtlockd")
-    return is_lockspace or at.system == "master" or at.kind in ("cib:property", "cib:rsc_defaults")
+    return is_lockspace or at.system == "master" or at.kind in _CLUSTER_WIDE
 
 
 def _resources(change: Change, definition: object, roles: Sequence[str]) -> Iterator[str]:

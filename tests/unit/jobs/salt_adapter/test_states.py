@@ -14,7 +14,6 @@ from kvmha.core.errors import KvmhaError
 from kvmha.core.plan import Action, Change, Disruption, Plan
 from kvmha.core.serialize import to_dict
 from kvmha.jobs.salt_adapter.master import Master
-from kvmha.observing.problems import guests
 from kvmha.stack.corosync.authkey import sign
 from kvmha.stack.pillar import allowance, load_own
 from tests.conftest import ROOT
@@ -81,8 +80,10 @@ def test_a_validated_cluster_tells_where_vms_run(states, nodes):
     assert nodes.asked.count("write_test_files") == 1
 
 
-def test_a_cluster_without_vms_says_so(states, monkeypatch):
-    monkeypatch.setattr(guests, "summary", lambda *_: [])
+def test_a_cluster_without_vms_says_so(states, nodes):
+    states.__pillar__["kvmha"].update(vms=[], validate={})
+    for host in nodes.healthy.values():
+        host.update(resources={"fencing-sbd": ["ha-host2"]}, domains={})
     assert states.validated("it")["comment"] == "The cluster has no VMs."
 
 

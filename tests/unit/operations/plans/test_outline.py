@@ -74,6 +74,14 @@ def test_details_list_every_change_and_the_data_has_both():
     assert "cib:" not in preview.text(data) and "66 changes would be made" in preview.text(data)
 
 
+def test_fencing_levels_are_a_part_of_a_new_cluster_only():
+    new = "target=ha-host1 index=1 devices=fencing-sbd"
+    level = Line((CLUSTER,), Change(Action.CREATE, "cib:fencing-level/fl-ha-host1-1", None, new))
+    others = read("new_cluster")
+    assert outline.lines([*others, level], NAMES, {}) == outline.lines(others, NAMES, {})
+    assert outline.lines([level], NAMES, {}) == [level.text(NAMES)]
+
+
 def test_a_new_vm_is_told_once_with_its_host():
     start = Part({CLUSTER: Plan(placement={"vm-uefi1": ((), ("ha-host3",))})})
     data = planned(*parts_of("new_vm_and_more_devices"), start)
@@ -91,7 +99,8 @@ def confs(example, changed):
 
 def test_a_host_that_joins_is_one_line(confs):
     three, four = confs
-    members = dict.fromkeys(NAMES, Plan(diff(three, four, running=True)))
+    trust = Change(Action.UPDATE, "tls:trusted", "ha-host2 d4", "ha-host2 d4, ha-host4 9c")
+    members = dict.fromkeys(NAMES, Plan((*diff(three, four, running=True), trust)))
     part = Part(members | {"ha-host4": Plan(diff(None, four, running=False))})
     lines = planned(part, nodes=[*NAMES, "ha-host4"])["outline"]["changed"]
     assert lines == ["host ha-host4: set up, and added to the cluster  [reload]"]
@@ -102,7 +111,8 @@ def test_a_host_that_leaves_is_one_line_with_its_impact(confs):
     stop = Disruption.CLUSTER_STOP
     leave = Change(Action.RUN, "cluster:ha-host4.leave", None, "stop", stop, ("ha-host4",))
     forget = Change(Action.DELETE, "cib:node/ha-host4", "4")
-    members = dict.fromkeys(NAMES, Plan(diff(four, three, running=True)))
+    trust = Change(Action.UPDATE, "tls:trusted", "ha-host2 d4, ha-host4 9c", "ha-host2 d4")
+    members = dict.fromkeys(NAMES, Plan((*diff(four, three, running=True), trust)))
     data = planned(Part({CLUSTER: Plan((leave, forget))}), Part(members))
     line = "host ha-host4: removed from the cluster  [cluster_stop]"
     assert data["outline"]["changed"] == data["outline"]["refused"] == [line]
