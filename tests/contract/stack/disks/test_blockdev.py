@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import subprocess
-import threading
 from pathlib import Path
 
 import pytest
@@ -162,9 +161,9 @@ def test_a_disk_and_its_partitions_are_open_together(parted):
 
 def test_a_program_that_scans_a_disk_does_not_count(disk):
     with disks.loop(disk) as device, Path(device).open("rb") as stream:
-        with subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=stream) as scan:
-            threading.Timer(0.5, scan.kill).start()
-            assert "cat" not in openers.opener(device)
+        scan = subprocess.Popen(["sleep", "0.5"], stdin=stream)
+        assert "sleep" not in openers.opener(device)
+        scan.wait()
 
 
 def test_a_disk_that_a_program_has_open_is_not_wiped(disk, monkeypatch):
