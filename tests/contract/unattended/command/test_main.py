@@ -116,6 +116,9 @@ def test_one_of_two_continues_a_stopped_cluster(can_fence):
     conf = conf.replace("quorum {\n", "quorum {\ntwo_node: 1\n")
     properties = {"startup-fencing": True, "stop-all-resources": True}
     text = cib_with(load_part({"cib": {"properties": properties}}).cib)
+    # The cluster has run before. Pacemaker 3's fencer ignores all devices until it knows its node.
+    assert "<nodes/>" in text
+    text = text.replace("<nodes/>", '<nodes><node id="1" uname="ha-host1"/></nodes>')
     first = _STANDIN_FENCER + ("touch /run/peer-can-be-fenced" if can_fence else "")
     with cluster_of_one.started(conf, text, first) as pid:
         host = StandinHost(cluster_of_one.Inside(pid))

@@ -13,6 +13,7 @@ from kvmha.core.wait import pause
 from kvmha.stack.resources.transition import steering
 from kvmha.stack.resources.transition.outcome import MigrationFailed
 from tests.contract.agents import test_migration_failures as failures
+from tests.support.real.cluster_of_three import until
 from tests.support.real.commands_on_three import site, spec, three  # noqa: F401
 
 pytestmark = pytest.mark.timeout(900)
@@ -40,10 +41,12 @@ def test_a_failure_from_before_an_upgrade_blocks_nothing(site):
         site.move("db1", "ha-host2")
     site.three.release_all()
     site.run(change % "block")
-    site.until_protected("db1", "ha-host2")
-    for host in ("ha-host1", "ha-host2"):
+    until(site.db1.starts, "db1 has not started")
+    (restarted,) = site.db1.starts()  # on any host: the command has stopped steering it
+    site.until_protected("db1", restarted)
+    for host in ("ha-host1", "ha-host2", "ha-host1")[restarted == "ha-host1" :]:
         site.move("db1", host)
-    assert site.db1.starts() == ["ha-host2"]
+    assert site.db1.starts() == [restarted]
 
 
 @pytest.mark.slow
