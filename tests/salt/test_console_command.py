@@ -23,7 +23,8 @@ def test_it_waits_for_the_vm_until_the_user_leaves(site):
         terminal.until_said("; waiting, leave with Ctrl-]")
         terminal.type("\x1d")
         assert terminal.process.wait(60) == 0, terminal.read()
-        assert len(terminal.read().splitlines()) == 1, terminal.read()
+        first, _reason = terminal.read().splitlines()
+        assert first == "kvmha: connecting to web1"
     with Terminal(*words, "web9", env=env) as terminal:
         assert terminal.process.wait(300) == 1
         assert "no VM 'web9'" in terminal.read()
