@@ -12,7 +12,6 @@ import json
 import subprocess
 import sys
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +19,7 @@ import psutil
 import yaml
 from saltfactories.manager import FactoriesManager
 
-from kvmha.core.wait import eventually
+from tests.salt import daemons
 
 ROOT = Path(__file__).parent.parent.parent
 BIN = Path(sys.executable).parent
@@ -57,21 +56,16 @@ class Salt:
         self.folder = Path(self.master.config["root_dir"])
         self.pillar = self.folder / "pillar-tree" / "base"
         self.minions = {
-            name: self.master.salt_minion_daemon(name, overrides=_SHARED)
+            name: self.master.salt_minion_daemon(
+                name, overrides=_SHARED, factory_class=daemons.Minion
+            )
             for name in (*NODES, OTHER, STRANGER)
         }
 
     @contextlib.contextmanager
     def started(self) -> Iterator[Salt]:
         """Run them for as long as a block."""
-        with contextlib.ExitStack() as stack:
-            stack.callback(self.master.terminate)
-            self.master.start()
-            minions = [self.minions[name] for name in NODES]
-            for minion in minions:
-                stack.callback(minion.terminate)
-            with ThreadPoolExecutor() as pool:
-                list(pool.map(lambda minion: minion.start(), minions))
+        with daemons.started(self.master, [self.minions[name] for name in NODES]):
             yield self
 
     def argv(self, program: str, *arguments: str) -> list[str]:
@@ -104,11 +98,7 @@ class Salt:
             for process in processes:
                 with contextlib.suppress(psutil.NoSuchProcess):  # a job that was over
                     process.resume()
-            eventually(lambda: self._missing(name), timeout=120, interval=1)
-
-    def _missing(self, minion: str) -> str:
-        done = self.run("salt", minion, "test.ping", "--timeout=5")
-        return f"{minion} does not answer" if done.returncode else ""
+            daemons.wait_for(self.master, [self.minions[name]])
 
     def describe(
         self, alpha: dict[str, Any], beta: dict[str, Any], secrets: dict[str, Any] | None = None

@@ -6,14 +6,13 @@ The server's settings are those of SUSE Multi-Linux Manager, the minions have no
 from __future__ import annotations
 
 import json
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import salt.loader
 import yaml
 
-from tests.salt import managed
+from tests.salt import daemons, managed
 
 pytestmark = pytest.mark.slow
 NODES = ["m-host1", "m-host2", "m-host3"]
@@ -31,11 +30,10 @@ def server(salt_factories, example):
     for node, name in zip(document["nodes"], NODES, strict=True):
         node["minion"] = name
     managed.save_form(folder, NODES, document)
-    minions = [master.salt_minion_daemon(name) for name in (*NODES, OTHER)]
-    with master.started(), ThreadPoolExecutor() as pool:
-        list(pool.map(lambda minion: minion.start(), minions))
+    names = (*NODES, OTHER)
+    minions = [master.salt_minion_daemon(name, factory_class=daemons.Minion) for name in names]
+    with daemons.started(master, minions):
         yield master
-        list(pool.map(lambda minion: minion.terminate(), minions))
 
 
 def test_a_highstate_brings_modules_and_key_to_hosts_that_have_neither(server):
