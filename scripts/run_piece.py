@@ -81,7 +81,8 @@ def collect() -> None:
 
 def run(piece: Piece, *, again: bool) -> int:
     """Return pytest's exit status; 0 if no test was left to run."""
-    _prepare_labs(piece)
+    _refuse_other_labs(piece)
+    _build_labs(piece, again=again)
     options = ["--verbose" if piece.site else "--quiet", "--durations=15", *piece.arguments]
     options += [f"--commit={record.commit()}", *(["--again"] if again else [])]
     if piece.chroot:
@@ -103,13 +104,19 @@ def run(piece: Piece, *, again: bool) -> int:
     return status if status >= 0 else 128 - status
 
 
-def _prepare_labs(piece: Piece) -> None:
-    sites = [part.site for part in piece.parts if part.site]
+def _refuse_other_labs(piece: Piece) -> None:
     others = [name for name in control.names() if name != os.environ.get("KVMHA_LAB")]
-    if sites and (up := [name for name in others if Lab(name).is_up()]):
+    if piece.site and (up := [name for name in others if Lab(name).is_up()]):
         hint = f"python3 -m lab down --name {up[0]}"
         raise LabError(f"lab '{up[0]}' is up, and {piece.name} needs the machine", hint)
-    for site in sites:
+
+
+def _build_labs(piece: Piece, *, again: bool) -> None:
+    """Build what the tests that will run need: a kernel takes ten minutes or more."""
+    passes = record.read(record.PATH).get(piece.name, {})
+    left = [test for test, passed in passes.items() if again or not passed]
+    needed = [part for test in left for part in piece.parts_with(test, catalog.ALL)]
+    for site in (part.site for part in piece.parts if part.site and part in needed):
         build(site.image, site.release, SALT, site.kernel, lambda line: print(line, flush=True))
         if site.becomes:
             build("bare", site.becomes, SALT, site.kernel, lambda line: print(line, flush=True))

@@ -16,7 +16,7 @@ from kvmha.core.wait import eventually
 from scripts import pieces_page, run_piece
 from tests.conftest import ROOT
 from tests.pieces import catalog, record
-from tests.pieces.piece import Piece, Site
+from tests.pieces.piece import Part, Piece, Site
 
 # Stand-ins for the lab and its watch. A test causes an incident by adding it to `story.incidents`.
 CONFTEST = """
@@ -293,3 +293,23 @@ def test_merged_pieces_keep_their_passes_and_give_none_to_another(monkeypatch):
     after = record.read(record.PATH)
     assert (after["merged"], after["again"]) == ({one: "1 abc", two: "1 def"}, {one: ""})
     assert "gone" not in after
+
+
+KERNELS = ["compiled", "packaged"]
+
+
+@pytest.mark.parametrize(("again", "built"), [([], ["packaged"]), (["--again"], KERNELS)])
+def test_only_the_labs_of_tests_that_will_run_are_built(monkeypatch, again, built):
+    first, second = (Part({f"long/test_{it}.py": ()}, Site({}, kernel=it)) for it in KERNELS)
+    passes = {"compiled": "1 abc", "packaged": ""}
+    passes = {f"tests/long/test_{kernel}.py::test_it": it for kernel, it in passes.items()}
+    Path("passes.json").write_text(json.dumps({"one": passes}))
+    kernels = []
+    monkeypatch.setattr(record, "PATH", Path("passes.json").absolute())
+    monkeypatch.setattr(record, "commit", lambda: "abc")
+    monkeypatch.setattr(catalog, "LONG", [Piece("one", "", *first, then=[second])])
+    monkeypatch.setattr(run_piece.control, "names", list)
+    monkeypatch.setattr(run_piece, "build", lambda *asked: kernels.append(asked[3]))
+    monkeypatch.setattr(subprocess, "call", lambda _: 0)
+    run_piece.main(["one", *again])
+    assert kernels == built
