@@ -170,7 +170,7 @@ FURTHER = (
     Piece("backups", "backups beside maintenance, on a NAS that fails, and with power cuts",
           live(vm_backups=REST), _BACKED_UP, then=[
         Part(live(nas=REST), Site(pillars.on_a_nas(), mem="1536M", nas=[NFS, SMB, NFS])),
-        Part(live(vm_jobs_power_cuts=REST), Site(pillars.two_linux_guests())),
+        Part(live(vm_jobs_power_cuts=REST), Site(pillars.two_linux_guests(), mem="1536M")),
     ]),
     Piece("life", "random histories of one VM, with disk leases and AppArmor", live(histories=REST),
           Site(pillars.lived_in(2, vm_backups={"directory": MOUNT}), nodes=2, nas=[NFS] * 2)),
