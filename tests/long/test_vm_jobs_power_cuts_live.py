@@ -67,7 +67,8 @@ def on_host(story, host: str, vm: str, *commands: str, last_step: int = 0) -> li
     """Preview and run ``commands``; kill the last one after ``last_step``, and return its steps."""
     with edited(story) as pillar:
         asked = {"pillar": pillar, "node": host, "vm": vm, "jobs": commands, "step": last_step}
-    done = story.lab.node(host).run(_ON_NODE, text=json.dumps(asked))
+    done = story.lab.node(host).run(_ON_NODE, text=json.dumps(asked), check=False)
+    assert not done.returncode, done.stderr
     return json.loads(done.stdout)
 
 
