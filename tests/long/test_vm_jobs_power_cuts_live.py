@@ -19,10 +19,11 @@ from tests.long.day_two import edited
 pytestmark = pytest.mark.lab
 
 VMS = ("web1", "web2")
-_ON_NODE = f"""set -e; mkdir -p /run/checkout; cd /run
-mountpoint -q checkout ||
-    LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o ro,{CHECKOUT} none checkout
-PYTHONPATH=checkout:checkout/_utils /opt/salt-3008/bin/python -m tests.long.job_steps"""
+_ON_NODE = f"""set -e; mkdir -p /run/checkout
+mountpoint -q /run/checkout ||
+    LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o ro,{CHECKOUT} none /run/checkout
+cd /run/checkout
+PYTHONPATH=_utils /opt/salt-3008/bin/python -m tests.long.job_steps"""
 
 
 @dataclass(frozen=True)
