@@ -6,8 +6,8 @@ run, and the ``step`` after which the last one is killed. It prints the steps th
 
 from __future__ import annotations
 
-import itertools
 import json
+import mmap
 import os
 import re
 import signal
@@ -23,10 +23,11 @@ from kvmha.operations.vm.snapshot import on_node as snapshots
 from kvmha.stack.node_calls import NodeContext
 from kvmha.stack.pillar import load
 from kvmha.stack.vm_backup.take import take
+from kvmha.stack.vm_backup.transfer import save
 
 _COMMANDS = re.compile(
     r"qemu-img (?:create|commit|rebase)|snapshot-create|blockcommit|--pivot"
-    r"|(?<= )(?:resume|destroy)(?= )|backup-begin|--copy-on-read|domjobabort|checkpoint-delete"
+    r"|(?<= )(?:resume|destroy)(?= )|backup-begin|domjobabort|checkpoint-delete"
 )
 _FILES = {
     r"\.snapshots\.json": "catalogue",
@@ -50,23 +51,25 @@ def killed(job: Callable[[], object], number: int) -> str:
 
 def steps_taken(job: Callable[[], object], number: int) -> list[str]:
     """Kill ``job`` after its step ``number``, if it has one; return its steps up to there."""
-    told, tell = os.pipe()
+    steps = mmap.mmap(-1, 4096)  # shared with the job's own forks, which close all files
     if not (child := os.fork()):
         try:
-            _die_after(number, tell)
+            _die_after(number, steps)
             job()
             os._exit(0)
         finally:
             traceback.print_exc()
             os._exit(1)
-    os.close(tell)
     assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) in (0, -signal.SIGKILL)
-    with os.fdopen(told) as pipe:
-        return pipe.read().splitlines()
+    return _lines(steps)
 
 
-def _die_after(number: int, tell: int) -> None:
-    count = itertools.count(1)
+def _lines(steps: mmap.mmap) -> list[str]:
+    return steps[:].rstrip(b"\0").decode().splitlines()
+
+
+def _die_after(number: int, steps: mmap.mmap) -> None:
+    job = os.getpid()
 
     def watch(owner: object, name: str, step_of: Callable[..., str]) -> None:
         real = getattr(owner, name)
@@ -75,15 +78,18 @@ def _die_after(number: int, tell: int) -> None:
             step = step_of(*args)
             result = real(*args, **kwargs)
             if step:
-                os.write(tell, f"{step}\n".encode())
-                if next(count) == number:
-                    os.kill(os.getpid(), signal.SIGKILL)
+                steps.seek(steps.find(b"\0", 0))
+                steps.write(f"{step}\n".encode())
+                if len(_lines(steps)) == number:
+                    for process in (job, os.getpid()):
+                        os.kill(process, signal.SIGKILL)
             return result
 
         setattr(owner, name, call)
 
     for name in ("run", "follow"):
         watch(Runner, name, lambda _, argv, *__: ", ".join(_COMMANDS.findall(" ".join(argv))))
+    watch(save, "save", lambda *_: "disk copied")
     watch(files, "write", lambda path, _: _written(path))
     watch(files, "rename", lambda _, path: _written(path))
     watch(files, "remove", lambda path: "overlay removed" if ".kvmha-" in str(path) else "")

@@ -41,9 +41,9 @@ JOBS = {
     "create": Job((), ONE, 7, 1),
     "delete-newest": Job((ONE,), "delete_snapshot one", 9, 0),
     "delete-older": Job((ONE, TWO), "delete_snapshot one", 5, 1),
-    "revert": Job((ONE, TWO), "revert_vm one", 8, 1),
+    "revert": Job((ONE, TWO), "revert_vm one", 9, 1),
     # The overlay makes the backup incremental, and that has all steps of a full one.
-    "backup": Job((ONE, "backup_vm"), "backup_vm", 15, 1),
+    "backup": Job((ONE, "backup_vm"), "backup_vm", 11, 1),
 }
 STEPS = [(name, number) for name, job in JOBS.items() for number in range(1, job.steps + 1)]
 CUTS = [dict(zip(VMS, STEPS[at : at + 2], strict=False)) for at in range(0, len(STEPS), 2)]
@@ -59,9 +59,11 @@ def on_one_host(story):
 
 
 def prefer(story, host: str) -> None:
-    """Have both guests start on ``host``."""
+    """Have both guests start on ``host``. crm_resource --move refuses a guest that is there."""
     for vm in VMS:
-        story.lab.node(host).run(f"crm_resource --move -r vm-{vm} -N {host}", check=False)
+        names = f'id="cli-prefer-vm-{vm}" rsc="vm-{vm}" node="{host}"'
+        rule = f'<rsc_location {names} score="INFINITY"/>'
+        story.lab.node(host).run(f"cibadmin --modify --allow-create -o constraints -X '{rule}'")
 
 
 def on_host(story, host: str, vm: str, *commands: str, last_step: int = 0) -> list[str]:
